@@ -80,7 +80,12 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
                 "revocations",
                 new RevocationFollower(api, revocations, _time, _logs.CreateLogger<RevocationFollower>())
                 {
-                    Changed = revoked => objects?.Follow(revoked, options.NodeName),
+                    Changed = revoked =>
+                    {
+                        if (objects?.Follow(revoked, options.NodeName) == true)
+                            foreach (var worker in workers.Active)
+                                worker.Wake();
+                    },
                 }.RunAsync
             );
         if (options.ManifestPath is { } path)

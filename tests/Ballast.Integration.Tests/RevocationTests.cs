@@ -8,6 +8,7 @@ using Ballast.ComponentBase.Http;
 using Ballast.Integration.Tests.Applications;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Testing;
+using k8s.Models;
 
 namespace Ballast.Integration.Tests;
 
@@ -95,6 +96,42 @@ public sealed class RevocationTests
         await RunAsync(cluster, "certs rotate-ca --until restart-reissued");
         await HeirAsync(cluster, "survivor");
         Assert.Matches("(?s)survivor.*bootstrap-token", await RunAsync(cluster, "certs rotate-ca"));
+    }
+
+    [Fact]
+    public async Task The_pods_of_a_revoked_control_plane_get_new_tokens()
+    {
+        await using var containers = new ContainerCluster();
+        await containers.InitializeAsync();
+        var cluster = containers.Cluster;
+        var placed = """--overrides={"spec": {"nodeName": "control-plane-1"}}""";
+        await cluster.KubectlAsync("run", "app", $"--image={ContainerCluster.Image}", placed, "--command", "--", "sleep", "3600");
+        await cluster.KubectlAsync("wait", "pod/app", "--for=condition=Ready", "--timeout=60s");
+        var old = await TokenAsync();
+        Assert.True(await WorksAsync(old));
+
+        await RunAsync(cluster, "certs revoke --node control-plane-1 --yes");
+
+        Assert.False(await WorksAsync(old));
+        await TestCluster.EventuallyAsync(async () => await WorksAsync(await TokenAsync()), TimeSpan.FromSeconds(10), "a new token");
+
+        Task<string> TokenAsync() =>
+            cluster.KubectlAsync("exec", "app", "--", "cat", "/var/run/secrets/kubernetes.io/serviceaccount/token");
+
+        async Task<bool> WorksAsync(string token)
+        {
+            using var api = ClientFactory.Create(cluster.Kubeconfig, "test");
+            var review = await api.Resources<V1TokenReview>()
+                .CreateAsync(
+                    new()
+                    {
+                        Metadata = new(),
+                        Spec = new() { Token = token },
+                    },
+                    Cancel
+                );
+            return review.Status.Authenticated == true;
+        }
     }
 
     private static async Task<string> RunAsync(TestCluster cluster, string arguments, int code = 0)

@@ -112,7 +112,7 @@ public sealed record RevocationPlan(IReadOnlyList<ListedCertificate> Certificate
         )
             yield return $"if the node {node} uses one of these, it becomes NotReady until it is reset and joins again: drain it first";
         if (listed.Any(one => one.User.StartsWith(RevocationTarget.NodePrefix, StringComparison.Ordinal)))
-            yield return "the tokens that these nodes got for their pods end too; a node with a new certificate replaces them in a minute";
+            yield return "the tokens that these nodes got for their pods end too; a node with a new certificate replaces them";
         if (losers.Contains(FrontCredentials.User.CommonName))
             yield return "load balancers outside the cluster may need a new kubeconfig: ballast lb kubeconfig";
         if (renewals.Exists(held => held.Name == "prometheus-client"))

@@ -23,8 +23,13 @@ internal sealed class ClusterObjects(ApiClient api, TimeProvider time, ILoggerFa
 
     public int OwnRevocations { get; private set; }
 
-    public void Follow(RevocationSet revoked, string node) =>
+    /// <returns>Whether the pods need new tokens.</returns>
+    public bool Follow(RevocationSet revoked, string node)
+    {
+        var before = OwnRevocations;
         OwnRevocations = revoked.Entries.Count(entry => entry.User == $"system:node:{node}");
+        return OwnRevocations != before;
+    }
 
     public Task RunAsync(CancellationToken cancel) => _services.RunAsync(cancel);
 

@@ -224,9 +224,9 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
         }
     }
 
-    /// <summary>As upstream, a change to the pod refreshes its volumes at once.</summary>
-    private static string VersionOf(V1Pod pod) =>
-        KubernetesJson.Serialize(new object?[] { pod.Generation(), pod.Labels(), pod.Annotations() });
+    /// <summary>As upstream, a change to the pod refreshes its volumes at once. So does the end of its tokens.</summary>
+    private string VersionOf(V1Pod pod) =>
+        KubernetesJson.Serialize(new object?[] { pod.Generation(), pod.Labels(), pod.Annotations(), environment.Objects.OwnRevocations });
 
     private static bool IsFailure(Exception e) =>
         e is RuntimeException or IOException or UnauthorizedAccessException or HttpOperationException or HttpRequestException;
