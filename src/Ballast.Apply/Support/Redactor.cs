@@ -104,8 +104,11 @@ internal sealed partial class Redactor
     [GeneratedRegex(@"-----BEGIN [A-Z ]*PRIVATE KEY-----[A-Za-z0-9+/=\\\s]*(-----END [A-Z ]*-----)?", Linear)]
     private static partial Regex PrivateKey();
 
-    /// <summary>From its first quote on: runc and crun quote variables and commands, into which Secrets have been expanded.</summary>
-    [GeneratedRegex("""(?<kept>(OCI runtime \w+ failed|unable to start container process)[^"'`\\\n]*)["'`\\].*(\n\t.*)*""", Linear)]
+    /// <summary>From its first quote on: these errors quote variables, commands and paths, into which Secrets have been expanded.</summary>
+    [GeneratedRegex(
+        """(?<kept>(OCI runtime \w+ failed|unable to start container process|prepare subPath)(n't|[^"'`\\\n])*)["'`\\].*(\n\t.*)*""",
+        Linear
+    )]
     private static partial Regex RuntimeError();
 
     /// <summary>A JWT, or a bootstrap token.</summary>

@@ -72,6 +72,8 @@ public sealed class SupportBundleTests : IDisposable
             {"kind":"Event","auditID":"1","requestURI":"planted"}
             OCI runtime create failed: error during container init: invalid environment variable: contains null(\x00): "A=planted\x00"
             error="OCI runtime create failed: unable to start container process: exec: \"db -p planted\": stat db -p planted: no such file"
+            OCI runtime create failed: value can't contain null: "A=planted"
+            failed to prepare subPath for volumeMount "a" of container "a": subPath "../planted" leads out of its volume
             quoted: planted in a file, planted-s3, planted-chart, https://hooks.example.com/planted
             """
         );
@@ -82,6 +84,7 @@ public sealed class SupportBundleTests : IDisposable
         var all = string.Join('\n', (await GatherAsync(Host)).Values);
 
         Assert.DoesNotContain("planted", all, StringComparison.Ordinal);
+        Assert.Contains("can't contain null", all, StringComparison.Ordinal);
         Assert.All(key.ExportRSAPrivateKeyPem().Split('\n'), line => Assert.DoesNotContain(line, all, StringComparison.Ordinal));
         Assert.Matches("(?s)kept-name.*kept.example.com.*kept-line.*kept-flag", all);
     }
