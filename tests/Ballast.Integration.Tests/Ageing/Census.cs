@@ -3,7 +3,7 @@ using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Ageing;
 
-/// <summary>How many a cluster has of all that could leak. A series of a metric is one of its process's objects.</summary>
+/// <summary>How many a cluster has of all that could leak. The labels of series are among a process's objects.</summary>
 internal static class Census
 {
     /// <summary>The process of each of Ballast's own components, by <c>component@host</c>.</summary>

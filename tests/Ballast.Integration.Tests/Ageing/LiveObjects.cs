@@ -41,12 +41,15 @@ internal static class LiveObjects
     private static Dictionary<string, int> Count(ClrHeap heap)
     {
         var (seen, counts) = (new HashSet<ulong>(), new Dictionary<(string Type, string Holder), int>());
+        var labelValues = new HashSet<string?>();
         var open = new Queue<(ClrObject Object, string Holder)>(heap.EnumerateRoots().Select(root => (root.Object, "a root")));
         while (open.TryDequeue(out var next))
         {
             if (!seen.Add(next.Object.Address) || next.Object.Type?.Name is not { } type)
                 continue;
-            counts[(type, next.Holder)] = counts.GetValueOrDefault((type, next.Holder)) + 1;
+            // A server meets new combinations of verb, resource and code for hours. Those end, unless new values keep coming.
+            if (!IsSeries(next.Holder) || (next.Object.Type.IsString && labelValues.Add(next.Object.AsString())))
+                counts[(type, next.Holder)] = counts.GetValueOrDefault((type, next.Holder)) + 1;
             if (BoundedCaches.Any(cache => type.StartsWith(cache, StringComparison.Ordinal)))
                 continue;
             var isHolder =
@@ -60,6 +63,9 @@ internal static class LiveObjects
             .Concat(counts.Select(count => KeyValuePair.Create($"{count.Key.Type} in {count.Key.Holder}", count.Value)))
             .ToDictionary();
     }
+
+    private static bool IsSeries(string holder) =>
+        holder.StartsWith("Prometheus.", StringComparison.Ordinal) && holder.Contains("child", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsOurs(string name) => name.StartsWith("Ballast.", StringComparison.Ordinal);
 }

@@ -70,6 +70,7 @@ public sealed class ThreeYearsTests : IAsyncDisposable
         await BallastAsync("etcd", "snapshot", "restore", PathOf("last.db"), "--yes");
         using (var api = Connect())
             Assert.Equal(4, (await api.GetAsync<JsonObject>("apis/example.com/v4/things", Cancel))["items"]!.AsArray().Count);
+        await UntilAsync(() => BallastAsync("status"), "the restored cluster has all its leaders");
         Assert.Contains("1 passed", await BallastAsync("drill", "control-plane-lost"), StringComparison.Ordinal);
     }
 
