@@ -111,7 +111,8 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
     private static IEnumerable<string> Expiring(ClusterStatus status, TimeProvider time) =>
         from certificate in status.Certificates
         where certificate.NotAfter < time.GetUtcNow() + CertificateStatus.RenewWithin
-        select $"{certificate.Name} on {certificate.Host} expires on {certificate.NotAfter:u}";
+        let verb = certificate.NotAfter < time.GetUtcNow() ? "expired" : "expires"
+        select $"{certificate.Name} on {certificate.Host} {verb} on {certificate.NotAfter:u}";
 
     private IEnumerable<CertificateStatus> Certificates() =>
         from host in source.Files

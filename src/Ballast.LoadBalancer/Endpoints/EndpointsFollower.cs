@@ -17,6 +17,7 @@ internal sealed class EndpointsFollower : IDisposable
     private const string Slices =
         "https://kubernetes/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?fieldSelector=metadata.name%3Dkubernetes";
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AfterRefusal = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
 
@@ -60,6 +61,7 @@ internal sealed class EndpointsFollower : IDisposable
     {
         while (!cancel.IsCancellationRequested)
         {
+            var pause = Pause;
             try
             {
                 var resourceVersion = await ListAsync(cancel);
@@ -68,6 +70,13 @@ internal sealed class EndpointsFollower : IDisposable
             catch (OperationCanceledException) when (cancel.IsCancellationRequested)
             {
                 return;
+            }
+            catch (HttpRequestException e) when (e.StatusCode == HttpStatusCode.Unauthorized)
+            {
+                _log.LogError(
+                    "This load balancer's kubeconfig is refused, so it learns of no new API server. Get another: ballast lb kubeconfig"
+                );
+                pause = AfterRefusal;
             }
             catch (Exception e)
                 when (e
@@ -83,7 +92,7 @@ internal sealed class EndpointsFollower : IDisposable
             }
             try
             {
-                await Task.Delay(Pause, _time, cancel);
+                await Task.Delay(pause, _time, cancel);
             }
             catch (OperationCanceledException)
             {

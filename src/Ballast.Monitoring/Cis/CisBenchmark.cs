@@ -122,10 +122,9 @@ public static class CisBenchmark
             ? (false, off)
             : host.Localnet() switch
             {
-                var kernel when kernel.Contains(LocalnetRule.Drop, StringComparison.Ordinal) => (
-                    true,
-                    $"nftables has: {LocalnetRule.Drop}"
-                ),
+                var kernel
+                    when kernel.Contains(LocalnetRule.Drop, StringComparison.Ordinal)
+                        && !kernel.Contains("dormant", StringComparison.Ordinal) => (true, $"nftables has: {LocalnetRule.Drop}"),
                 var kernel when kernel.Contains("route_localnet", StringComparison.Ordinal) => (
                     false,
                     "route_localnet is on, and the kubelet's rule is missing"

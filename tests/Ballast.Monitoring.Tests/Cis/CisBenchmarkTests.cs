@@ -124,6 +124,7 @@ public sealed class CisBenchmarkTests : IDisposable
     [Theory]
     [InlineData("", "4.2.6")]
     [InlineData(LocalnetRule.Drop)]
+    [InlineData($"flags dormant\n{LocalnetRule.Drop}", "4.2.6")]
     public void A_node_that_routes_to_its_loopback_needs_the_rule(string rules, params string[] failed) =>
         Assert.Equal(failed, With(CisStatus.Fail, ControlPlane() with { Localnet = () => $"{rules}\ncni0/route_localnet" }));
 

@@ -35,7 +35,7 @@ public sealed class RestoredSecrets(HostPaths host, ISteps steps, TimeProvider t
     }
 
     private static async Task<string?> CredentialsAsync(ApiClient api, CancellationToken cancel) =>
-        "ServiceAccounts and role bindings that you had deleted since are back"
+        "any ServiceAccounts and role bindings that you had deleted since are back"
         + (
             await TokensAsync(api, cancel) is [_, ..] tokens
                 ? $". So may be these tokens; delete those that must not work: {string.Join(", ", tokens.Select(t => $"secret/{t.Name()} -n {t.Namespace()}"))}"
