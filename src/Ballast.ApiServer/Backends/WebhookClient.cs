@@ -28,6 +28,9 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
     /// <summary>Finds the credentials for the webhook's URL; null to send none.</summary>
     public Func<Uri, ClientCredentials?>? Credentials { get; init; }
 
+    /// <summary>As in the label of its series.</summary>
+    public string Host => field ??= Uri.TryCreate(Url, UriKind.Absolute, out var url) ? url.Authority : "";
+
     private string Url =>
         field ??=
             (

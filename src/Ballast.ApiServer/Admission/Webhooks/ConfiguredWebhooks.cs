@@ -9,6 +9,7 @@ using Ballast.ApiServer.Registry;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Supervision;
 using Microsoft.Extensions.Logging;
 
@@ -46,11 +47,17 @@ internal sealed class ConfiguredWebhooks
         _catalog = catalog;
         _stored = new(kind.GroupResource, Read)
         {
-            Changing = (old, now) => WebhookMetrics.Series.Update(Names(old), Names(now), context.Time),
+            Changing = (old, now) =>
+            {
+                WebhookMetrics.Series.Update(Names(old), Names(now), context.Time);
+                RequestMetricsHandler.Hosts.Update(Hosts(old), Hosts(now), context.Time);
+            },
         };
         _manifests = new(plugin, settings.StaticManifestsDir, [kind], all => [.. all.Select(Read)], context);
 
         static IEnumerable<string> Names(Webhook[][] all) => all.SelectMany(hooks => hooks, (_, hook) => hook.Name);
+
+        static IEnumerable<string> Hosts(Webhook[][] all) => all.SelectMany(hooks => hooks, (_, hook) => hook.Client.Host);
 
         Webhook[] Read(JsonObject configuration) =>
             [.. configuration.Objects("webhooks").Select(hook => new Webhook(configuration, hook, connections, credentials, context.Time))];
