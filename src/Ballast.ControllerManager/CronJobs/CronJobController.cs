@@ -1,7 +1,6 @@
 using System.Globalization;
 using Ballast.Client;
 using Ballast.Client.Events;
-using Ballast.Client.Informers;
 using Ballast.ControllerManager.Expectations;
 using Ballast.ControllerManager.Jobs;
 using Ballast.ControllerManager.Ownership;

@@ -1,6 +1,5 @@
 using Ballast.Client;
 using Ballast.Client.Controllers;
-using Ballast.Client.Discovery;
 using Ballast.Client.Informers;
 using k8s.Autorest;
 using k8s.Models;

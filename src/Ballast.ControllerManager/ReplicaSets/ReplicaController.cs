@@ -1,6 +1,5 @@
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
-using Ballast.Client.Informers;
 using Ballast.ControllerManager.Expectations;
 using Ballast.ControllerManager.Ownership;
 using Ballast.ControllerManager.Pods;

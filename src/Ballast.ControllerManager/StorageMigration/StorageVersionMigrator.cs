@@ -1,6 +1,5 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
-using Ballast.Client.Discovery;
 using k8s.Autorest;
 using k8s.Models;
 

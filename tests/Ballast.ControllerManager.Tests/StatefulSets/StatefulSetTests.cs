@@ -1,7 +1,6 @@
 using Ballast.ControllerManager.ClaimProtection;
 using Ballast.ControllerManager.GarbageCollection;
 using Ballast.ControllerManager.StatefulSets;
-using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Time.Testing;
 

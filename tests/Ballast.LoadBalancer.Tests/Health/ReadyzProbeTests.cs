@@ -108,7 +108,7 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
     public async Task With_credentials_that_no_server_accepts_it_asks_anonymously(int answer, string? failure)
     {
         using var probe = Probe(_authority.WriteKubeconfig());
-        _answer = http => Task.FromResult(http.Response.StatusCode = http.Request.Protocol == "HTTP/2" ? 401 : answer);
+        _answer = http => AnswerAsync(http, http.Request.Protocol == "HTTP/2" ? 401 : answer);
 
         Assert.Equal(failure, await probe.ProbeAsync(Address, _limit.Token));
     }
@@ -118,12 +118,12 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
     {
         var status = 200;
         await using var other = new SecureServing(IPAddress.Loopback, 0, () => _authority.Server).Build(NullLoggerFactory.Instance, http =>
-            Task.FromResult(http.Response.StatusCode = status)
+            AnswerAsync(http, status)
         );
         await other.StartAsync(_limit.Token);
         var (second, time) = (new BackendAddress("127.0.0.1", new Uri(other.Urls.Single()).Port), new FakeTimeProvider());
         using var probe = new ReadyzProbe(new(_authority.CaFile, _authority.WriteKubeconfig(), time), time);
-        _answer = http => Task.FromResult(http.Response.StatusCode = 401);
+        _answer = http => AnswerAsync(http, 401);
 
         Assert.Null(await probe.ProbeAsync(second, _limit.Token));
         Assert.Equal("/readyz answers 401", await probe.ProbeAsync(Address, _limit.Token));
@@ -148,6 +148,12 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
         await probe.ListenAsync(Address, TimeSpan.FromSeconds(1.8), _ => heard++, _limit.Token);
 
         Assert.Equal(saysSo ? 1 : 0, heard);
+    }
+
+    private static Task AnswerAsync(HttpContext http, int status)
+    {
+        http.Response.StatusCode = status;
+        return Task.CompletedTask;
     }
 
     private ReadyzProbe Probe(string kubeconfig) => new(new(_authority.CaFile, kubeconfig, TimeProvider.System), TimeProvider.System);

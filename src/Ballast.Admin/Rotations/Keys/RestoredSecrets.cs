@@ -1,6 +1,5 @@
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Setup;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Etcd;

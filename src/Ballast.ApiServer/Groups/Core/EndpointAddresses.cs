@@ -1,5 +1,4 @@
 using System.Net;
-using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups.Core;
