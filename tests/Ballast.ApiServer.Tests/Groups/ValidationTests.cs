@@ -37,7 +37,7 @@ public sealed class ValidationTests
                 "metadata: {name: j}\nspec: {schedule: '*/5 */24 * * *', timeZone: Etc/UTC, jobTemplate: {spec: {template: {spec: {restartPolicy: OnFailure, containers: [{name: c, image: i}]}}}}}"
             },
             { "configmaps", "data: {a.b: x, _c: y}" },
-            { "endpoints", "subsets: [{addresses: [{ip: 127.0.1.1}], ports: [{port: 6443}]}]" },
+            { "endpoints", "subsets: [{addresses: [{ip: 192.0.2.1}], ports: [{port: 6443}]}]" },
             { "leases", "spec: {leaseDurationSeconds: 15}" },
             { "clusterroles", "rules: [{verbs: [get], nonResourceURLs: [/healthz]}]" },
             { "priorityclasses", "metadata: {name: system-node-critical}\nvalue: 2000001000" },

@@ -38,6 +38,7 @@ public sealed class GoAwayTests(ApiServerFixture fixture)
 #pragma warning disable CA5359 // The test's own server, by its port.
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
 #pragma warning restore CA5359
+        handler.SslOptions.ClientCertificates = [server.AdminCertificate];
         using var client = new HttpClient(handler)
         {
             BaseAddress = server.Address,
