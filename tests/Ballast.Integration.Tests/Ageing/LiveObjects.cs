@@ -15,6 +15,7 @@ internal static class LiveObjects
         "Ballast.ApiServer.Storage.RecentObjects",
         "System.Collections.Concurrent.ConcurrentDictionary<System.String, Ballast.ApiMachinery.RegularExpressions.Pattern>",
         "System.Buffers.SharedArrayPool",
+        "System.Net.Http.HPack.",
     ];
 
     /// <returns>
@@ -54,7 +55,12 @@ internal static class LiveObjects
                 continue;
             var isHolder =
                 !next.Object.IsArray
-                && (IsOurs(type) || !(IsOurs(next.Holder) || type.StartsWith("System.Collections", StringComparison.Ordinal)));
+                && !IsSeries(next.Holder)
+                && (
+                    IsOurs(type)
+                    || IsSeries(type)
+                    || !(IsOurs(next.Holder) || type.StartsWith("System.Collections", StringComparison.Ordinal))
+                );
             foreach (var reference in next.Object.EnumerateReferencesWithFields())
                 open.Enqueue((reference.Object, isHolder ? $"{type}.{reference.Field?.Name}" : next.Holder));
         }

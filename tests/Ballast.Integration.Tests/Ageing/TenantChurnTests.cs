@@ -39,6 +39,8 @@ public sealed class TenantChurnTests(ITestOutputHelper output)
                 output.WriteLine(string.Join('\n', Growing(rounds)));
         }
 
+        var gains = rounds[^1].Select(last => (Gain: last.Value - rounds[0].GetValueOrDefault(last.Key), last.Key));
+        output.WriteLine($"The greatest gains since round 1:\n{string.Join('\n', gains.OrderDescending().Take(30))}");
         Assert.False(Growing(rounds).Any(), string.Join('\n', Growing(rounds)));
         Assert.Equal(daemons, Census.Daemons(cluster));
     }
