@@ -164,7 +164,7 @@ internal sealed class Planner
             .ToHashSet();
 
         foreach (var name in (_survey.Cluster?.FormerNodes ?? []).Where(name => _survey.Prunes(PruneScope.Hosts) && !inUse.Contains(name)))
-            _steps.Add(new(name, StepAction.Revoke, "Revoke its kubelet's certificates: it has no Node, and is not in the file"));
+            _steps.Add(new(name, StepAction.Revoke, "Revoke its kubelet's certificates: it has no Node"));
     }
 
     private static string Revocation(KnownHost gone) => gone.Node is null ? "" : ", and revoke its kubelet's certificates";
