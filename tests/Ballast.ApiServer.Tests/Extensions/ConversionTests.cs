@@ -221,8 +221,9 @@ public sealed class ConversionTests(ExtensionFixture fixture) : ExtensionTest(fi
             (await SendAsync("GET", "/apis/$NS.example.com/v2")).Text.Contains($"stored-{storage}", StringComparison.Ordinal)
         );
         // A watch waits for the cache to fill. Until then, reads go to etcd and share nothing.
+        // It selects no object, because the server would convert later ones for it until it notices that the client has gone.
         using var watch = await Fixture.Server.Admin.GetStreamAsync(
-            Expand(V1 + "?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan"),
+            Expand(V1 + "?watch=1&labelSelector=none&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan"),
             Cancel
         );
         await watch.ReadExactlyAsync(new byte[1], Cancel);
