@@ -14,6 +14,7 @@ internal static class LiveObjects
         "Ballast.ApiServer.Storage.Caching.EventWindow",
         "Ballast.ApiServer.Storage.RecentObjects",
         "System.Collections.Concurrent.ConcurrentDictionary<System.String, Ballast.ApiMachinery.RegularExpressions.Pattern>",
+        "Ballast.ComponentBase.Serving.LargeBlockPool",
         "System.Buffers.SharedArrayPool",
         "System.Net.Http.HPack.",
     ];
