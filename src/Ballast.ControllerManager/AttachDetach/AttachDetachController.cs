@@ -37,7 +37,9 @@ public sealed class AttachDetachController : IController
     private readonly IIndex<V1VolumeAttachment> _byNode;
     private readonly IIndex<V1VolumeAttachment> _byVolume;
     private readonly IIndex<V1PersistentVolume> _volumesByDisk;
-    private readonly ConcurrentDictionary<string, long> _unwantedSince = []; // by the attachment's uid, or by SanKey
+
+    /// <summary>By node, and then by the attachment's uid or the SAN volume. Only a node's sync touches its entry.</summary>
+    private readonly ConcurrentDictionary<string, Dictionary<string, long>> _unwantedSince = [];
     private readonly SanVolumes _san = new();
     private readonly VolumeAttacher _attacher;
     private readonly ControllerLoop<string> _loop;
@@ -155,7 +157,6 @@ public sealed class AttachDetachController : IController
     /// <summary>Another node may have waited for it.</summary>
     private void OnDetached(V1VolumeAttachment attachment)
     {
-        _unwantedSince.TryRemove(attachment.Metadata.Uid, out _);
         _loop.Queue.Add(attachment.Spec.NodeName);
         if (_volumes.Get("", attachment.Spec.Source?.PersistentVolumeName ?? "") is { } volume)
             WakeUsersOfDisk(volume);
@@ -197,14 +198,14 @@ public sealed class AttachDetachController : IController
             return; // its kubelet does all that by itself
         var wanted = WantedOn(name).DistinctBy(w => w.Volume.UniqueName).ToDictionary(w => w.Volume.On(name).Metadata.Name);
         var attachments = _byNode[name].Where(a => a.Spec.Source?.PersistentVolumeName is not null).ToList();
-        foreach (var attachment in attachments.Where(a => wanted.ContainsKey(a.Metadata.Name)))
-            _unwantedSince.TryRemove(attachment.Metadata.Uid, out _);
+
         var unwanted = attachments.Where(a => !wanted.ContainsKey(a.Metadata.Name)).ToList();
         var unwantedSan = AttachSanVolumes(name, node);
+        KeepTimers(name, [.. unwanted.Select(a => a.Metadata.Uid), .. unwantedSan]);
         if (unwanted.Count + unwantedSan.Count > 0)
             node = await _nodeClient.FindAsync(null, name, cancel); // the cache may not show yet what is mounted there
         var leaving = unwanted.Select(a => (Attachment: a, Volume: UniqueName(a, node))).Where(l => MayDetach(node, l)).ToList();
-        var leavingSan = unwantedSan.FindAll(v => MayDetach(node, name, v, SanKey(name, v)));
+        var leavingSan = unwantedSan.FindAll(v => MayDetach(node, name, v, v));
         if (node is not null)
             node = await ReportAsync(node, attachments.Except(leaving.Select(l => l.Attachment)), _san.On(name).Except(leavingSan), cancel);
         // The kubelet mounts nothing that is not reported. What it began before the report shows in the answer to it, and stays.
@@ -214,10 +215,11 @@ public sealed class AttachDetachController : IController
             if (isDeleted && attachment.Metadata.DeletionTimestamp is null)
                 CountIfForced(node, volume);
         }
-        foreach (var volume in leavingSan.Where(v => MayDetach(node, name, v, SanKey(name, v))))
+        foreach (var volume in leavingSan.Where(v => MayDetach(node, name, v, v)))
         {
             _san.Detach(volume, name);
-            _unwantedSince.TryRemove(SanKey(name, volume), out _);
+            _loop.Queue.Add(name); // to drop its timer
+
             CountIfForced(node, volume);
         }
         foreach (var (key, (volume, pod)) in wanted.Where(w => node is not null && !attachments.Exists(a => a.Metadata.Name == w.Key)))
@@ -257,7 +259,7 @@ public sealed class AttachDetachController : IController
         foreach (var (volume, source) in SanVolumesOf(pod))
         {
             unwanted.Remove(volume);
-            _unwantedSince.TryRemove(SanKey(name, volume), out _);
+
             if (node is null || _san.TryAttach(volume, name, source is not null && new AttachableVolume(source).IsExclusive))
                 continue;
             RecordTaken(pod, source!);
@@ -266,7 +268,11 @@ public sealed class AttachDetachController : IController
         return unwanted;
     }
 
-    private static string SanKey(string node, string volume) => $"{node}/{volume}";
+    private void KeepTimers(string node, HashSet<string> unwanted)
+    {
+        if (_unwantedSince.TryRemove(node, out var timers) && unwanted.Count > 0)
+            _unwantedSince[node] = timers.Where(timer => unwanted.Contains(timer.Key)).ToDictionary();
+    }
 
     private void RecordTaken(V1Pod pod, V1PersistentVolume volume) =>
         _context.Events.Event(
@@ -312,7 +318,9 @@ public sealed class AttachDetachController : IController
             return true;
         if (_context.Options.DisableForceDetachOnTimeout)
             return false;
-        var waited = _context.Time.GetElapsedTime(_unwantedSince.GetOrAdd(key, _ => _context.Time.GetTimestamp()));
+        var timers = _unwantedSince.GetOrAdd(nodeName, _ => []);
+        timers.TryAdd(key, _context.Time.GetTimestamp());
+        var waited = _context.Time.GetElapsedTime(timers[key]);
         if (waited >= ForceAfter)
             return node is null || !(node.IsReady || node.IsUnheard);
         _loop.Queue.AddAfter(nodeName, ForceAfter - waited);
