@@ -9,6 +9,9 @@ public sealed record ApplyOptions(string ProgramFolder, IComponents Components)
 {
     public bool DryRun { get; init; }
 
+    /// <summary>Lets hosts go back from a later release to this one.</summary>
+    public bool Downgrade { get; init; }
+
     public PruneScope Prune { get; init; }
 
     /// <summary>How many hosts are prepared at once, and how many workers join at once.</summary>

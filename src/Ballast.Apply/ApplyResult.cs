@@ -22,6 +22,9 @@ public sealed record ClusterSummary(
     IReadOnlyList<string> Problems
 )
 {
+    /// <summary>Whether the last plan has found nothing left to do.</summary>
+    public bool Matches { get; init; }
+
     /// <summary>The addresses of the file's ingress; null if it has none.</summary>
     public IReadOnlyList<string>? Ingress { get; init; }
 

@@ -10,7 +10,7 @@ using Ballast.Client;
 namespace Ballast.Apply;
 
 /// <summary>
-/// Makes a cluster of machines match its file. It keeps no state: each run asks the hosts what they are, and plans from that. So a run
+/// Makes a cluster of machines match its file. Each run asks the hosts what they are, and plans from that. So a run
 /// that was killed is continued by the next, from any machine.
 /// </summary>
 public sealed class ClusterApply(ClusterFile file, ApplyOptions options, IApplyProgress progress, TimeProvider time)
@@ -18,7 +18,8 @@ public sealed class ClusterApply(ClusterFile file, ApplyOptions options, IApplyP
     private static readonly TimeSpan UntilOthersAreDone = TimeSpan.FromMinutes(2);
 
     /// <exception cref="ClusterException">An input cannot be used, another run is under way, or a step has failed.</exception>
-    public Task<ApplyResult> RunAsync(CancellationToken cancel) => LockedAsync(file, ApplyAsync, cancel);
+    public Task<ApplyResult> RunAsync(CancellationToken cancel) =>
+        LockedAsync(file, (inputs, fleet, token) => new ApplyRun(inputs, fleet, progress, time).RunAsync(token), cancel);
 
     /// <summary><c>reboot</c> or <c>patch</c>. They need none of the file's add-ons.</summary>
     /// <param name="confirm">Is asked if the plan has <see cref="Plan.Outages"/>.</param>
@@ -56,18 +57,6 @@ public sealed class ClusterApply(ClusterFile file, ApplyOptions options, IApplyP
                 Hint = "wait until that has finished, then run the same command again",
             };
         }
-    }
-
-    private async Task<ApplyResult> ApplyAsync(Inputs inputs, Fleet fleet, CancellationToken cancel)
-    {
-        var survey = await new Surveyor(inputs, fleet, progress, time).RunAsync(cancel);
-        var plan = Planner.For(survey);
-        progress.Planned(plan);
-        if (options.DryRun || plan.Problems.Count > 0)
-            return new(survey.Name, plan, null);
-        var driver = new MachineDriver(inputs, fleet, survey, plan, progress, time);
-        await new PlanRunner(driver, survey, plan, inputs.AddOns, options, progress).RunAsync(cancel);
-        return new(survey.Name, plan, await new FinalCheck(inputs, fleet, plan, progress).RunAsync(cancel));
     }
 
     private async Task<Plan> MaintainAsync(

@@ -34,6 +34,7 @@ public sealed class AdminTests
         "Rotations",
         "ApiEndpoints",
         "Adoption",
+        "Drift",
     ];
 
     private static readonly string[] Backups =

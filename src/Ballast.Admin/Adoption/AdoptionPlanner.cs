@@ -5,6 +5,7 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.Admin.Upgrades;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Configuration;
@@ -197,7 +198,7 @@ internal sealed class AdoptionPlanner(
             .Where(file => Path.GetFileName(file) is not ['.', ..]);
         foreach (var file in others.Order(StringComparer.Ordinal))
         {
-            if (Rollouts.HostRollout.Components.Select(paths.Manifest).Contains(file))
+            if (HostRenderer.Components.Select(paths.Manifest).Contains(file))
                 notes.Refuse("Paths", $"Ballast would take {file} for a manifest of its own: rename it");
             else
                 notes.Warn("StaticPods", $"the pod of {file} restarts once");
@@ -230,7 +231,7 @@ internal sealed class AdoptionPlanner(
     {
         var used = new Uri(HostKubeconfigs.ServerOf(paths.Kubeconfig("kubelet.conf")));
         string[] beside = _isControlPlane ? [host.Address.WithPort(cluster.ApiPort), cluster.ControlPlaneEndpoint] : [];
-        var pod = new HostFiles(cluster, host, time).LoadBalancerPod([.. beside.Union([$"{used.Host}:{used.Port}"])], _isControlPlane);
+        var pod = new HostFiles(cluster, host, time).Pods.LoadBalancer([.. beside.Union([$"{used.Host}:{used.Port}"])], _isControlPlane);
         return new(paths.Manifest(HostBalancer.Component), pod.Render());
     }
 }

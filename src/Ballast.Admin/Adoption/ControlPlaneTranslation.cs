@@ -149,15 +149,15 @@ internal sealed class ControlPlaneTranslation(
     {
         var files = new HostFiles(cluster, host, time) { NewPatches = patches };
         if (Etcd?.Flags is not { } etcd)
-            return [.. files.ControlPlanePods(cluster.ExternalEtcd!.Endpoints)];
+            return [.. files.Pods.ControlPlane(cluster.ExternalEtcd!.Endpoints)];
         var members = (etcd["initial-cluster"].LastOrDefault() ?? "").Split(',').Select(member => member.Split('=', 2));
         return
         [
-            files.EtcdPod(
+            files.Pods.Etcd(
                 [.. members.Where(member => member.Length == 2).Select(member => (member[0], member[1]))],
                 etcd["initial-cluster-state"].Contains("existing") ? InitialClusterState.Existing : InitialClusterState.New
             ),
-            .. files.ControlPlanePods([$"https://{host.Address.WithPort(2379)}"]),
+            .. files.Pods.ControlPlane([$"https://{host.Address.WithPort(2379)}"]),
         ];
     }
 

@@ -6,6 +6,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.Client;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Waiting;
@@ -155,7 +156,7 @@ internal sealed class HostSwitch(HostPaths paths, AdoptionRecord record, TimeSpa
         if (File.Exists(unit) && !IsOriginal(unit))
             Systemctl.MustRun("stop", KubeletUnit.Name);
         await new HostProcesses(paths).StopAsync(Grace, time, cancel);
-        foreach (var manifest in HostRollout.Components.Select(paths.Manifest).Where(file => File.Exists(file) && !IsOriginal(file)))
+        foreach (var manifest in HostRenderer.Components.Select(paths.Manifest).Where(file => File.Exists(file) && !IsOriginal(file)))
         {
             if (manifest == paths.Manifest(BackupSettings.Component))
                 steps.Warn($"this host takes no more backups; their key stays in {BackupSettings.KeyOn(paths)}");

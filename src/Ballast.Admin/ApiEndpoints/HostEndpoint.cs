@@ -9,6 +9,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases.Preflight;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.Client;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Linux;
@@ -125,7 +126,7 @@ public sealed class HostEndpoint(Host host, ClusterConfiguration cluster, string
         try
         {
             // Also without a difference: a run that was killed may have left it starting.
-            await rollout.RunAsync((component, current) => differs ? ManifestsOf(wanted).Of(component, current) : current, cancel);
+            await rollout.RunAsync((_, current) => differs ? BalancerOf(wanted) : current, cancel);
         }
         catch (ClusterException) when (differs)
         {
@@ -134,13 +135,14 @@ public sealed class HostEndpoint(Host host, ClusterConfiguration cluster, string
         }
     }
 
-    private UpgradedManifests ManifestsOf(ClusterConfiguration wanted) => new(host, wanted, program, null, time);
+    private string BalancerOf(ClusterConfiguration wanted) =>
+        new StaticPodRenderer(HostSpec.Read(wanted, host, program)).Manifest(HostBalancer.Component);
 
     private bool BalancerDiffers(ClusterConfiguration wanted)
     {
         if (!File.Exists(Manifest))
             return false;
-        var pod = ManifestDifference.Parse(ManifestsOf(wanted).Of(HostBalancer.Component, File.ReadAllText(Manifest)));
+        var pod = ManifestDifference.Parse(BalancerOf(wanted));
         return BalancerFlags.Any(flag => ManifestDifference.FlagOf(pod, flag) != FlagOf(flag));
     }
 

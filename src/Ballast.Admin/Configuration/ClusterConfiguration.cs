@@ -185,6 +185,16 @@ public sealed record ClusterConfiguration
     /// <summary>The endpoints' names and the extra SANs.</summary>
     public IEnumerable<string> NamesInCertificates => ServedEndpoints.SelectMany(endpoint => endpoint.Names).Distinct().Concat(CertSans);
 
+    /// <summary>The names that it adds to a certificate.</summary>
+    public IReadOnlyList<string> SansOf(string certificate) =>
+        certificate switch
+        {
+            "apiserver" => CertSans,
+            "etcd-server" => EtcdServerSans,
+            "etcd-peer" => EtcdPeerSans,
+            _ => [],
+        };
+
     public ClusterConfiguration WithEndpoint(ApiEndpoint endpoint) =>
         this with
         {
@@ -264,15 +274,10 @@ public sealed record ClusterConfiguration
 
     /// <summary>Without the settings that are stored beside kubeadm's document.</summary>
     public ClusterConfiguration WithoutSeparateSettings() =>
-        this with
+        KnownSettings.Own.Aggregate(this, (cluster, setting) => setting.Take(cluster, new())) with
         {
             Bgp = null,
             LoadBalancerServices = null,
-            EvictDeadNodes = null,
-            VirtualAddressGracePeriod = null,
-            Fencing = null,
-            EtcdSelfRepair = null,
-            HasCisProfile = false,
             ForwardRules = null,
             Dns = DnsSettings.None,
         };

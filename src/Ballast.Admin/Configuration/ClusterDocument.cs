@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.ApiMachinery.Yaml;
-using Ballast.Client.Fencing;
 using Ballast.Client.Nodes;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.ClusterDns;
@@ -17,8 +16,6 @@ internal static partial class ClusterDocument
 {
     public const string Kind = "ClusterConfiguration";
 
-    public const string EtcdSelfRepair = "etcdSelfRepair";
-
     private const string NoImages = "the control plane runs from this program and the machine's etcd, not from images";
 
     /// <summary>The components other than etcd, and their fields.</summary>
@@ -31,7 +28,7 @@ internal static partial class ClusterDocument
     {
         var (networking, local, defaults) = (document["networking"], document["etcd"]["local"], new ClusterConfiguration());
         AcceptTheRest(document);
-        return new()
+        return defaults.WithOwnSettings(document) with
         {
             ClusterName = document["clusterName"].Text() ?? defaults.ClusterName,
             KubernetesVersion = Version(document["kubernetesVersion"]),
@@ -39,11 +36,7 @@ internal static partial class ClusterDocument
             VirtualAddress = document["virtualAddress"].Parsed(text => ClusterConfiguration.ParseVirtualAddress(text)),
             Bgp = BgpSettings.Read(document[BgpSettings.Field]),
             LoadBalancerServices = LoadBalancerServices.Read(document[LoadBalancerServices.Field]),
-            VirtualAddressGracePeriod = VipGracePeriod.Read(document[VipGracePeriod.Field]),
-            EvictDeadNodes = document[DeadNodeSetting.Field].Flag(),
-            Fencing = FencingSettings.Read(document[FencingSettings.Field]),
-            EtcdSelfRepair = document[EtcdSelfRepair].Flag(),
-            HasCisProfile = document[CisProfile.Field].OneOf(CisProfile.Name) is not null,
+
             KeyAlgorithm = document["encryptionAlgorithm"].KeyAlgorithm() ?? defaults.KeyAlgorithm,
             DnsDomain = networking["dnsDomain"].Text() ?? defaults.DnsDomain,
             ServiceSubnet = networking["serviceSubnet"].Parsed(ClusterConfiguration.Ranges) ?? defaults.ServiceSubnet,
@@ -84,11 +77,7 @@ internal static partial class ClusterDocument
             ["virtualAddress"] = cluster.VirtualAddress?.ToString(),
             [BgpSettings.Field] = cluster.Bgp?.ToJson(),
             [LoadBalancerServices.Field] = cluster.LoadBalancerServices?.ToJson(),
-            [VipGracePeriod.Field] = VipGracePeriod.Format(cluster.VirtualAddressGracePeriod),
-            [DeadNodeSetting.Field] = cluster.EvictDeadNodes,
-            [FencingSettings.Field] = cluster.Fencing?.ToJson(),
-            [EtcdSelfRepair] = cluster.EtcdSelfRepair,
-            [CisProfile.Field] = cluster.HasCisProfile ? CisProfile.Name : null,
+
             ["encryptionAlgorithm"] = cluster.KeyAlgorithm.Name(),
             ["kubernetesVersion"] = cluster.KubernetesVersion?.GitVersion,
             ["networking"] = Map(
@@ -127,6 +116,8 @@ internal static partial class ClusterDocument
                     )
                 ),
         };
+        foreach (var setting in KnownSettings.Own)
+            document[setting.Name] = setting.ToJson(cluster);
         foreach (var (component, field) in Sections)
             document[field] = Section(cluster, component, ("certSANs", field == "apiServer" ? List(cluster.CertSans) : null));
         foreach (var unset in document.Where(field => field.Value is null).ToList())

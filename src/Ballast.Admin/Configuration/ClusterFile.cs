@@ -58,6 +58,12 @@ public sealed record ClusterFile
     /// <summary>The archives that every node is to have, by their full paths.</summary>
     public IReadOnlyList<string> Images { get; init; } = [];
 
+    /// <summary>What every node is to have of its distribution, beside what Ballast needs.</summary>
+    public IReadOnlyList<string> Packages { get; init; } = [];
+
+    /// <summary>The SHA-256 of its documents, without comments and layout.</summary>
+    public string Digest { get; init; } = "";
+
     /// <summary>Null unless it is enabled.</summary>
     public IngressSettings? Ingress { get; init; }
 

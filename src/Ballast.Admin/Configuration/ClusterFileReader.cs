@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Ballast.Client.Fencing;
+using Ballast.Admin.Files;
 using Ballast.Client.Nodes;
 using Ballast.ComponentBase.ClusterDns;
 using Ballast.ComponentBase.Configuration;
@@ -52,6 +52,8 @@ internal sealed class ClusterFileReader
             Manifests = Paths(_root["manifests"]),
             Charts = ChartSettings.From(_root["charts"], _folder),
             Images = Paths(_root["images"]),
+            Packages = Packages(_root["packages"]),
+            Digest = FileChecks.HashOf(string.Join('\n', _file.Documents.Select(document => document.Value?.ToJsonString()))),
             Ingress = IngressSettings.From(_root["ingress"]),
             Mtu = _root["networks"]["mtu"].Between(NodeMtu.Least, NodeMtu.Most),
             EncryptSecrets = _root["encryptSecrets"].Flag() ?? false,
@@ -74,6 +76,20 @@ internal sealed class ClusterFileReader
             .. (_root.Value as JsonObject ?? []).Where(entry => entry.Value?.ToString() is { Length: > 0 }).Select(entry => entry.Key),
             .. _file.Documents.Where(IsKubeadms).Select(document => document["kind"].Text() ?? ""),
         ];
+
+    /// <summary>To apt, a dash in front makes an option, and one at the end a removal.</summary>
+    private static List<string> Packages(ConfigurationField list)
+    {
+        foreach (var item in list.Items())
+            item.Check(name =>
+                char.IsAsciiLetterOrDigit(name[0])
+                && name[^1] != '-'
+                && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '+' or '-')
+                    ? []
+                    : ["should be the name of one package, like open-iscsi"]
+            );
+        return [.. list.Texts().Distinct()];
+    }
 
     private List<string> Paths(ConfigurationField list) =>
         [.. list.Items().Select(item => item.LocalPath(_folder)).OfType<string>().Distinct()];
@@ -117,13 +133,12 @@ internal sealed class ClusterFileReader
         if (cluster.Dns != DnsSettings.None)
             _shared[DnsSettings.Field].Refuse("all but disabled belongs in the first document of this file, beside hosts");
         var version = Either(_root["kubernetesVersion"], _shared["kubernetesVersion"]);
-        cluster = cluster with
+        cluster = cluster.WithOwnSettings(_root) with
         {
             KubernetesVersion = _shared["kubernetesVersion"].Text() is null ? ClusterDocument.Version(version) : cluster.KubernetesVersion,
             ClusterName = Either(_root["name"], _shared["clusterName"]).Text() ?? cluster.ClusterName,
             KeyAlgorithm = Either(_root["keyAlgorithm"], _shared["encryptionAlgorithm"]).KeyAlgorithm() ?? cluster.KeyAlgorithm,
-            EtcdSelfRepair = _root[ClusterDocument.EtcdSelfRepair].Flag(),
-            HasCisProfile = _root[CisProfile.Field].Choice(CisProfile.Name) is not null,
+
             ControlPlaneEndpoint = Endpoint(read, places.Endpoint, cluster.ApiPort),
             PodSubnet = places.Pods.Parsed(ClusterConfiguration.Ranges) ?? cluster.PodSubnet,
             ServiceSubnet = places.Services.Parsed(ClusterConfiguration.Ranges) ?? cluster.ServiceSubnet,
@@ -156,11 +171,7 @@ internal sealed class ClusterFileReader
             "virtualAddress",
             BgpSettings.Field,
             LoadBalancerServices.Field,
-            VipGracePeriod.Field,
-            DeadNodeSetting.Field,
-            FencingSettings.Field,
-            ClusterDocument.EtcdSelfRepair,
-            CisProfile.Field,
+            .. KnownSettings.Own.Select(setting => setting.Name),
         ];
         foreach (var key in own.Where(key => _shared[key].IsSet))
             _shared[key].Refuse("belongs in the first document of this file, beside hosts");
@@ -169,9 +180,7 @@ internal sealed class ClusterFileReader
         {
             VirtualAddress = read.VirtualAddress,
             Bgp = BgpSettings.Read(_root[BgpSettings.Field], BgpPasswordOnHosts),
-            VirtualAddressGracePeriod = VipGracePeriod.Read(_root[VipGracePeriod.Field]),
-            EvictDeadNodes = _root[DeadNodeSetting.Field].Flag(),
-            Fencing = FencingSettings.Read(_root[FencingSettings.Field]),
+
             LoadBalancerServices = _root[LoadBalancerServices.Field].IsSet
                 ? new(services.Enabled, [.. services.Pool.Select(AddressRange.Parse).OfType<AddressRange>()])
                 : null,

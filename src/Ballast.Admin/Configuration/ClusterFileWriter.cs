@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ComponentBase.ClusterDns;
-using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Configuration;
 
@@ -24,14 +23,10 @@ internal static class ClusterFileWriter
             ("networks", Map(("pods", cluster.PodSubnet), ("services", cluster.ServiceSubnet), ("dnsDomain", cluster.DnsDomain))),
             (DnsSettings.Field, cluster.Dns == DnsSettings.None ? null : cluster.Dns.ToJson()),
             ("loadBalancerServices", Take("loadBalancerServices")),
-            (VipGracePeriod.Field, Take(VipGracePeriod.Field)),
-            ("evictDeadNodes", Take("evictDeadNodes")),
-            ("fencing", Take("fencing")),
+            .. KnownSettings.Own.Select(setting => (setting.Name, Take(setting.Name))),
             ("backups", Backups(file.Backups)),
-            (CisProfile.Field, Take(CisProfile.Field)),
             ("keyAlgorithm", Take("encryptionAlgorithm")),
             ("encryptSecrets", file.EncryptSecrets ? true : null),
-            (ClusterDocument.EtcdSelfRepair, Take(ClusterDocument.EtcdSelfRepair)),
             ("allowEvenEtcd", MembersOf(file) is > 0 and var members && members % 2 == 0 ? true : null),
         ];
         _ = (Take("networking"), Take("certificatesDir"));

@@ -20,7 +20,7 @@ public sealed record JoinTicket(string Endpoint, string Token, string CaCertHash
 /// <param name="Files">Registries' settings, BGP passwords and patches.</param>
 public sealed record HostSetup(IReadOnlyList<string> Arguments, string Yaml, IReadOnlyList<HostFile> Files)
 {
-    private const string PatchesFolder = "/etc/kubernetes/patches";
+    internal const string PatchesFolder = "/etc/kubernetes/patches";
 
     /// <summary>The first control plane.</summary>
     /// <param name="file">The cluster.</param>

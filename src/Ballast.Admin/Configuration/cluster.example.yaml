@@ -108,6 +108,9 @@ virtualAddress: 10.0.0.10
 ## Archives as "docker save" writes them. Every node gets their images.
 # images: [images/shop.tar]
 
+## Every node gets these packages of its distribution.
+# packages: [open-iscsi, nfs-common]
+
 ## Traefik, in two zones, behind an address of the pool.
 # ingress:
 #   enabled: true

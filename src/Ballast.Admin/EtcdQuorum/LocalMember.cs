@@ -21,6 +21,15 @@ internal sealed class LocalMember(Host host, TimeProvider time)
             throw new ClusterException($"etcd on {host.Name} did not stop {poll.Within}") { Hint = hint ?? KubeletLogHint };
     }
 
+    /// <exception cref="ClusterException">It does not answer in time, or sees no leader.</exception>
+    public async Task AwaitLeaderAsync(CancellationToken cancel)
+    {
+        using var etcd = ClusterEtcd.Connect([host], time);
+        var poll = new Poll(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(90), time);
+        if (!await poll.UntilAsync(async () => await EtcdMembership.AskAsync(etcd, etcd.Endpoints[0], cancel) is { Leader: not 0 }, cancel))
+            throw new ClusterException($"etcd on {host.Name} saw no leader {poll.Within}") { Hint = KubeletLogHint };
+    }
+
     public string KubeletLogHint => $"check the kubelet's log: {_paths.LogHint("kubelet")}; then run the command again";
 
     /// <summary>Data is never deleted, and never used for another member.</summary>

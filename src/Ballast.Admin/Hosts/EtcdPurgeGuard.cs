@@ -1,3 +1,4 @@
+using Ballast.Admin.Files;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Hosts;
@@ -13,11 +14,17 @@ internal static class EtcdPurgeGuard
     /// <summary>Does nothing on a machine without dpkg, or for a host below a root folder.</summary>
     public static void Write(HostPaths paths)
     {
+        if (IsUsedOn(paths))
+            Render(paths).Write();
+    }
+
+    public static bool IsUsedOn(HostPaths paths) => Directory.Exists(Path.Combine(paths.Root, Folder));
+
+    public static RenderedFile Render(HostPaths paths)
+    {
         var file = FileOn(paths);
-        if (!Directory.Exists(Path.GetDirectoryName(file)))
-            return;
         var script = Path.Combine(paths.Root, "var/lib/dpkg/info/etcd-server.postrm");
-        AtomicFile.Write(
+        return new(
             file,
             $"""
             # Written by ballast: purging etcd-server must not delete the data of this host's member. ballast reset removes this file.

@@ -1,3 +1,5 @@
+using Ballast.Admin.Files;
+
 namespace Ballast.Admin.Hosts;
 
 /// <summary>
@@ -6,6 +8,9 @@ namespace Ballast.Admin.Hosts;
 /// </summary>
 public sealed record HostPaths(string Root)
 {
+    /// <summary>Matches every <see cref="ProxyConfig"/>, and that of earlier releases.</summary>
+    public const string ProxyConfigs = "kube-proxy*.yaml";
+
     /// <summary><c>/etc/kubernetes</c>.</summary>
     public string Kubernetes => Path.Combine(Root, "etc/kubernetes");
 
@@ -26,8 +31,6 @@ public sealed record HostPaths(string Root)
     public string Settings => Path.Combine(Kubernetes, "ballast");
 
     public string Patches => Path.Combine(Settings, "patches");
-
-    public string ProxyConfig => Path.Combine(Settings, "kube-proxy.yaml");
 
     /// <summary>Names etcd's folder, if that is not the usual one. Unlike the manifest, it stays in place during a restore.</summary>
     public string EtcdDataRecord => Path.Combine(Settings, "etcd-data-dir");
@@ -114,6 +117,9 @@ public sealed record HostPaths(string Root)
 
     /// <param name="name"><c>admin.conf</c>.</param>
     public string Kubeconfig(string name) => Path.Combine(Kubernetes, name);
+
+    /// <summary>Named after its content, so that a change is one of the manifest, and is rolled out and back with that.</summary>
+    public string ProxyConfig(string text) => Path.Combine(Settings, $"kube-proxy-{FileChecks.HashOf(text)[..10]}.yaml");
 
     public string Manifest(string component) => Path.Combine(Manifests, component + ".yaml");
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Ballast.Admin.Files;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Hosts;
@@ -46,12 +47,20 @@ public static partial class KubeletDaemon
         return With(paths, program, [.. flags, .. further.Select(a => $"--{a.Key}={a.Value}")]);
     }
 
+    /// <summary>Null if none runs. A child looks like it until that has started its own program.</summary>
+    public static HostProcess? ProcessOn(HostPaths paths) =>
+        new HostProcesses(paths).List().Where(p => p.Component == "kubelet").MinBy(p => p.StartTicks);
+
     /// <summary>Saves the flags where kubeadm does, for later commands.</summary>
-    public static void KeepFlags(Daemon kubelet, HostPaths paths) =>
-        AtomicFile.Write(
+    public static void KeepFlags(Daemon kubelet, HostPaths paths) => FlagsFile(kubelet, paths).Write();
+
+    internal static RenderedFile FlagsFile(Daemon kubelet, HostPaths paths) =>
+        new(
             paths.KubeletFlags,
             $"{FlagsVariable}=\"{string.Join(' ', kubelet.Command.Skip(2).Select(f => f.Any(char.IsWhiteSpace) ? $"'{f}'" : f))}\"\n",
-            AtomicFile.Public
+            AtomicFile.Public,
+            RenderedKind.KubeletFlags,
+            kubelet.Name
         );
 
     /// <summary>Whether other flags than these are on record.</summary>
@@ -62,17 +71,30 @@ public static partial class KubeletDaemon
     /// <exception cref="ClusterException">Its flags are not on record.</exception>
     public static Daemon Kept(HostPaths paths, string program)
     {
-        if (!File.Exists(paths.KubeletFlags) || Kept().Match(File.ReadAllText(paths.KubeletFlags)) is not { Success: true } kept)
+        if (!File.Exists(paths.KubeletFlags) || FlagsIn(File.ReadAllText(paths.KubeletFlags)) is not { } flags)
             throw new ClusterException($"{paths.KubeletFlags} is missing or damaged, and holds the kubelet's flags")
             {
                 Hint = "run the command that set up this host again: ballast init phase kubelet-start, or ballast join",
             };
-        return With(paths, program, [.. Word().Matches(kept.Groups["flags"].Value).Select(w => w.Value.Trim('\''))]);
+        return With(paths, program, flags);
     }
 
+    /// <summary>Like <see cref="Kept(HostPaths, string)"/>, also if only the process still has the flags.</summary>
+    internal static Daemon KeptOrRunning(HostPaths paths, string program) =>
+        FileChecks.IsMissing(paths.KubeletFlags) && ProcessOn(paths)?.Command() is [_, "kubelet", ..] running
+            ? With(paths, program, [.. running.Skip(2)])
+            : Kept(paths, program);
+
+    /// <summary>Null if it is not the text of a <see cref="FlagsFile"/>.</summary>
+    internal static IReadOnlyList<string>? FlagsIn(string text) =>
+        Kept().Match(text) is { Success: true } kept
+            ? [.. Word().Matches(kept.Groups["flags"].Value).Select(w => w.Value.Trim('\''))]
+            : null;
+
     /// <summary>The path of the CRI socket of a host that has been set up; null where pods are hollow, or there is no kubelet.</summary>
-    public static string? CriSocket(HostPaths paths) =>
-        File.Exists(paths.KubeletFlags) ? Kept(paths, "ballast").Command.LastOrDefault(NamesCriSocket)?[SocketFlag.Length..] : null;
+    public static string? CriSocket(HostPaths paths) => File.Exists(paths.KubeletFlags) ? CriSocket(Kept(paths, "ballast")) : null;
+
+    internal static string? CriSocket(Daemon kubelet) => kubelet.Command.LastOrDefault(NamesCriSocket)?[SocketFlag.Length..];
 
     /// <summary>Whether a host that has been set up runs real containers.</summary>
     public static bool RunsContainers(HostPaths paths) => CriSocket(paths) is not null;

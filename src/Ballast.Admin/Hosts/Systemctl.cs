@@ -12,6 +12,9 @@ public static class Systemctl
             throw new IOException($"systemctl {string.Join(' ', arguments)} exited with {code}");
     }
 
+    /// <returns>What it prints, whatever its exit code.</returns>
+    public static string Ask(params string[] arguments) => new ProcessSpec("systemctl", arguments).Run().Output.Trim();
+
     /// <returns>Its exit code.</returns>
     public static int Run(params string[] arguments) =>
         new ProcessSpec("systemctl", arguments) { CapturesOutput = false, Timeout = TimeSpan.FromMinutes(5) }

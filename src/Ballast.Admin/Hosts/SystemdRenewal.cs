@@ -1,3 +1,4 @@
+using Ballast.Admin.Files;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Hosts;
@@ -8,24 +9,22 @@ namespace Ballast.Admin.Hosts;
 /// </summary>
 internal static class SystemdRenewal
 {
+    public const string TimerUnit = $"{Name}.timer";
+
     private const string Name = "ballast-certs-renew";
     private const string Service = $"/etc/systemd/system/{Name}.service";
     private const string Timer = $"/etc/systemd/system/{Name}.timer";
 
-    /// <summary>Writes the units, or rewrites them for a new program. The caller reloads systemd.</summary>
-    public static void Write(string program)
-    {
-        AtomicFile.Write(Service, RenderService(program), AtomicFile.Public);
-        AtomicFile.Write(Timer, RenderTimer(), AtomicFile.Public);
-    }
+    public static RenderedFile[] Files(string program) =>
+        [new(Service, RenderService(program), AtomicFile.Public), new(Timer, RenderTimer(), AtomicFile.Public)];
 
     /// <summary>Starts the timer and enables it at boot.</summary>
-    public static void Enable() => Systemctl.MustRun("enable", "--quiet", "--now", $"{Name}.timer");
+    public static void Enable() => Systemctl.MustRun("enable", "--quiet", "--now", TimerUnit);
 
     /// <summary>Removes the units. The caller reloads systemd.</summary>
     public static void Remove()
     {
-        Systemctl.Run("disable", "--quiet", "--now", $"{Name}.timer");
+        Systemctl.Run("disable", "--quiet", "--now", TimerUnit);
         File.Delete(Timer);
         File.Delete(Service);
     }

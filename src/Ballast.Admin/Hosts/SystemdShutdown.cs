@@ -1,3 +1,4 @@
+using Ballast.Admin.Files;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Hosts;
@@ -23,19 +24,17 @@ internal static class SystemdShutdown
         "/etc/systemd/system/kubepods-.slice.d/ballast.conf",
     ];
 
-    /// <summary>Writes the unit, or rewrites it for a new program. The caller reloads systemd.</summary>
-    public static void Write(string program)
-    {
-        AtomicFile.Write(UnitFile, Render(program), AtomicFile.Public);
-        foreach (var dropIn in SliceDropIns)
-            AtomicFile.Write(dropIn, "[Unit]\nDefaultDependencies=no\n", AtomicFile.Public);
-    }
+    public static RenderedFile[] Files(string program) =>
+        [
+            new(UnitFile, Render(program), AtomicFile.Public),
+            .. SliceDropIns.Select(dropIn => new RenderedFile(dropIn, "[Unit]\nDefaultDependencies=no\n", AtomicFile.Public)),
+        ];
 
     /// <summary>Stops and removes the unit, which a host of an earlier release does not have. The caller reloads systemd.</summary>
     public static void Remove()
     {
         foreach (var dropIn in SliceDropIns)
-            SystemdUnit.DeleteDropIn(dropIn);
+            AtomicFile.DeleteWithFolder(dropIn);
         if (!File.Exists(UnitFile))
             return;
         Systemctl.Run("stop", Unit);

@@ -1,3 +1,4 @@
+using Ballast.Admin.Files;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Hosts;
@@ -29,6 +30,23 @@ public sealed class SystemdUnit(Daemon daemon)
     private const string UnlinkSocket = "[ ! $1 -ef $0.linked ] || rm $1; rm -f $0 $0.linked";
 
     public string File => FileOf(Name);
+
+    /// <summary>With those that the host's daemons share.</summary>
+    internal IEnumerable<RenderedFile> Files =>
+        [
+            .. daemon.IsGuest ? [] : Shared,
+            new(File, Render(), Name == "kubelet" ? AtomicFile.Secret : AtomicFile.Public, Component: daemon.Name),
+        ];
+
+    /// <summary>The units that start at boot for this daemon.</summary>
+    internal string[] Enabled => daemon.Requires is null ? [Name, SystemdRenewal.TimerUnit] : [Containerd, Name, SystemdRenewal.TimerUnit];
+
+    private RenderedFile[] Shared =>
+        [
+            new(SliceDropIn, "[Slice]\nMemoryMin=256M\n", AtomicFile.Public),
+            .. SystemdShutdown.Files(daemon.Command[0]),
+            .. SystemdRenewal.Files(daemon.Command[0]),
+        ];
 
     private string Name => NameOf(daemon.Name);
 
@@ -68,31 +86,18 @@ public sealed class SystemdUnit(Daemon daemon)
             Systemctl.Run("disable", "--quiet", "--now", name);
             System.IO.File.Delete(FileOf(name));
         }
-        DeleteDropIn(SliceDropIn);
+        AtomicFile.DeleteWithFolder(SliceDropIn);
         SystemdShutdown.Remove();
         SystemdRenewal.Remove();
         Systemctl.MustRun("daemon-reload");
-    }
-
-    /// <summary>With its folder, unless that holds other drop-ins.</summary>
-    internal static void DeleteDropIn(string path)
-    {
-        AtomicFile.Delete(path);
-        if (new FileInfo(path).Directory is { Exists: true, LinkTarget: null } folder && !folder.EnumerateFileSystemInfos().Any())
-            folder.Delete();
     }
 
     private static string FileOf(string unit) => $"/etc/systemd/system/{unit}.service";
 
     private void Write()
     {
-        if (!daemon.IsGuest)
-        {
-            AtomicFile.Write(SliceDropIn, "[Slice]\nMemoryMin=256M\n", AtomicFile.Public);
-            SystemdShutdown.Write(daemon.Command[0]);
-            SystemdRenewal.Write(daemon.Command[0]);
-        }
-        AtomicFile.Write(File, Render(), Name == "kubelet" ? AtomicFile.Secret : AtomicFile.Public);
+        foreach (var file in Files)
+            file.Write();
         Systemctl.MustRun("daemon-reload");
         if (!daemon.IsGuest)
             SystemdRenewal.Enable();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
 using k8s.Models;
@@ -32,7 +33,7 @@ public sealed record BackupSettings(string Schedule, int Keep, string Target)
 
     /// <summary>The settings of a control plane; null if backups are not scheduled.</summary>
     public static BackupSettings? Find(HostPaths host) =>
-        File.Exists(host.Manifest(Component)) ? Of(ManifestDifference.Read(host.Manifest(Component))) : null;
+        !FileChecks.IsMissing(host.Manifest(Component)) ? Of(ManifestDifference.Read(host.Manifest(Component))) : null;
 
     /// <summary>The settings of a backup-controller, given its manifest.</summary>
     public static BackupSettings Of(V1Pod pod) =>

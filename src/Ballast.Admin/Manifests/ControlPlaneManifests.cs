@@ -22,6 +22,25 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
 
     public int ApiPort { get; init; } = ApiServerPort.Default;
 
+    /// <summary>Like the flags below, it is looked up on the host unless it is given.</summary>
+    public string EtcdData
+    {
+        get => field ?? paths.EtcdData;
+        init;
+    }
+
+    public IEnumerable<string> EncryptionFlags
+    {
+        get => field ?? EncryptionKeys.FlagsOn(paths);
+        init;
+    }
+
+    public IEnumerable<string> SigningFlags
+    {
+        get => field ?? ExternalAuthority.SigningFlagsOn(paths);
+        init;
+    }
+
     /// <summary>Also loopback, as with kubeadm: every guide uses that. Hosts that share it have only their own address.</summary>
     private IEnumerable<IPAddress> EtcdListeners => new[] { Host.LoopbackOf(address), address }.Distinct();
 
@@ -35,7 +54,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
             [
                 "etcd",
                 $"--name={hostName}",
-                $"--data-dir={paths.EtcdData}",
+                $"--data-dir={EtcdData}",
                 $"--listen-client-urls={string.Join(',', EtcdListeners.Select(listener => $"https://{listener.WithPort(2379)}"))}",
                 $"--advertise-client-urls=https://{address.WithPort(2379)}",
                 $"--listen-peer-urls=https://{address.WithPort(2380)}",
@@ -63,7 +82,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
             // /health of etcd 3.4 asks the quorum: a member that lost it is not ready, but restarting it would only make things worse.
             Liveness = StaticPod.HttpProbe("HTTP", Host.LoopbackOf(address).ToString(), EtcdMetricsPort, "/metrics", 10, 8),
             Readiness = StaticPod.HttpProbe("HTTP", Host.LoopbackOf(address).ToString(), EtcdMetricsPort, "/health", 5, 2),
-            HostPaths = new Dictionary<string, string> { ["etcd-certs"] = paths.Pki("etcd"), ["etcd-data"] = paths.EtcdData },
+            HostPaths = new Dictionary<string, string> { ["etcd-certs"] = paths.Pki("etcd"), ["etcd-data"] = EtcdData },
         };
 
     /// <param name="etcdUrls">The client URL of every member.</param>
@@ -83,7 +102,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 $"--client-ca-file={paths.Pki("ca.crt")}",
                 "--enable-admission-plugins=NodeRestriction",
                 "--enable-bootstrap-token-auth=true",
-                .. EncryptionKeys.FlagsOn(paths),
+                .. EncryptionFlags,
                 $"--etcd-servers={string.Join(',', etcdUrls)}",
                 $"--etcd-cafile={externalEtcd?.CaFile ?? paths.Pki("etcd/ca.crt")}",
                 $"--etcd-certfile={externalEtcd?.CertFile ?? paths.Pki("apiserver-etcd-client.crt")}",
@@ -144,7 +163,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 $"--client-ca-file={paths.Pki("ca.crt")}",
                 $"--cluster-cidr={podRange}",
                 $"--cluster-name={clusterName}",
-                .. ExternalAuthority.SigningFlagsOn(paths),
+                .. SigningFlags,
                 "--controllers=*,bootstrapsigner,tokencleaner",
                 $"--kubeconfig={paths.Kubeconfig("controller-manager.conf")}",
                 "--leader-elect=true",

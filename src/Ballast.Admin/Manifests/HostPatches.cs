@@ -42,13 +42,14 @@ public sealed partial class HostPatches
     internal static HostPatches? KeptOn(HostPaths host) =>
         Directory.Exists(host.Patches) ? Read(host.Patches, _ => { }, problem => throw new ClusterException(problem)) : null;
 
-    /// <param name="files">Their names have a type.</param>
-    internal static HostPatches Of(IEnumerable<(string Name, string Text)> files) =>
+    public static HostPatches Of(IEnumerable<(string Name, string Text)> files) =>
         new([
-            .. from file in files
+            .. from file in files.OrderBy(file => file.Name, StringComparer.Ordinal)
             let name = Name().Match(file.Name)
-            select new PatchFile(file.Name, file.Text, name.Groups["target"].Value, name.Groups["type"].Value),
+            select new PatchFile(file.Name, file.Text, name.Groups["target"].Value, TypeIn(name)),
         ]);
+
+    public bool AreKeptOn(HostPaths host) => Files.SequenceEqual(KeptOn(host)?.Files ?? []);
 
     public void KeepOn(HostPaths host)
     {
@@ -56,12 +57,16 @@ public sealed partial class HostPatches
         foreach (var file in _files)
             AtomicFile.Write(Path.Combine(host.Patches, Path.GetFileName(file.Path)), file.Text, AtomicFile.Secret);
         foreach (
-            var stale in Directory.GetFiles(host.Patches).Where(kept => _files.All(f => Path.GetFileName(f.Path) != Path.GetFileName(kept)))
+            var stale in Directory
+                .GetFiles(host.Patches)
+                .Where(kept =>
+                    Name().IsMatch(Path.GetFileName(kept)) && _files.All(f => Path.GetFileName(f.Path) != Path.GetFileName(kept))
+                )
         )
-            File.Delete(stale);
+            AtomicFile.Delete(stale);
     }
 
-    internal IEnumerable<(string Name, string Text)> Files => _files.Select(file => (Path.GetFileName(file.Path), file.Text));
+    public IEnumerable<(string Name, string Text)> Files => _files.Select(file => (Path.GetFileName(file.Path), file.Text));
 
     internal bool Has(string target) => _files.Exists(file => file.Target == target);
 
@@ -125,7 +130,7 @@ public sealed partial class HostPatches
                 );
                 continue;
             }
-            var (text, type) = (ConfigurationFile.ReadText(path), name.Groups["type"].Success ? name.Groups["type"].Value : "strategic");
+            var (text, type) = (ConfigurationFile.ReadText(path), TypeIn(name));
             if (type is not ("json" or "merge" or "strategic"))
                 refuse($"{path}: the type after + must be json, merge or strategic");
             try
@@ -140,6 +145,8 @@ public sealed partial class HostPatches
         }
         return new(files);
     }
+
+    private static string TypeIn(Match name) => name.Groups["type"].Success ? name.Groups["type"].Value : "strategic";
 
     [GeneratedRegex(
         @"^(?<target>etcd|kube-apiserver|kube-controller-manager|kube-scheduler|kubeletconfiguration)[^+]*(\+(?<type>[^.]*))?\.(json|yaml)$"

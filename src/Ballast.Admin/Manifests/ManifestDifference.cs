@@ -1,4 +1,7 @@
+using System.Text.Json.Nodes;
+using Ballast.Admin.Hosts;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.Flags;
 using k8s;
 using k8s.Models;
 
@@ -11,16 +14,47 @@ public static class ManifestDifference
     /// <param name="current">The current manifest.</param>
     /// <param name="wanted">The desired manifest.</param>
     /// <param name="kubeletProgram">What runs if a manifest names no program.</param>
-    public static IReadOnlyList<string> Of(string current, string wanted, string? kubeletProgram)
+    public static IReadOnlyList<HostChange> Changes(string current, string wanted, string? kubeletProgram)
     {
         var (before, after) = (Parse(current), Parse(wanted));
         var (program, next) = (ProgramOf(before) ?? kubeletProgram ?? "?", ProgramOf(after) ?? kubeletProgram ?? "?");
-        List<string> changes = [.. program == next ? Array.Empty<string>() : [$"program {program} → {next}"], .. Flags(before, after)];
+        List<HostChange> changes = program == next ? [] : [new(ChangeKind.Program, $"program {program} → {next}")];
+        changes.AddRange(Flags(before, after));
         if (Image(before) != Image(after))
-            changes.Add($"image {Image(before)} → {Image(after)}");
-        if (changes.Count == 0 && KubernetesYaml.Serialize(before) != KubernetesYaml.Serialize(after))
-            changes.Add("probes, volumes, annotations or the form of the command");
-        return changes;
+            changes.Add(new(ChangeKind.Image, $"image {Image(before)} → {Image(after)}"));
+        var fields = Fields(before, after).Except(changes.Count == 0 ? [] : ["command", "image"]);
+        return
+        [
+            .. changes,
+            .. fields.Select(name => new HostChange(ChangeKind.Setting, name == "command" ? "the form of the command" : name)),
+        ];
+    }
+
+    /// <inheritdoc cref="Changes"/>
+    public static IReadOnlyList<string> Of(string current, string wanted, string? kubeletProgram) =>
+        [.. Changes(current, wanted, kubeletProgram).Select(change => change.Text)];
+
+    /// <summary>The fields of the pod, and of the component's container, that differ.</summary>
+    internal static IEnumerable<string> Fields(V1Pod before, V1Pod after)
+    {
+        return PartsOf(before)
+            .Zip(PartsOf(after))
+            .SelectMany(parts =>
+                parts
+                    .First.Concat(parts.Second)
+                    .Select(entry => entry.Key)
+                    .Where(key => !JsonNode.DeepEquals(parts.First[key], parts.Second[key]))
+            )
+            .Distinct();
+
+        static JsonObject[] PartsOf(V1Pod pod)
+        {
+            var document = JsonNode.Parse(KubernetesJson.Serialize(pod))!;
+            var containers = document["spec"]!["containers"]!.AsArray();
+            var component = containers[0]!.AsObject();
+            containers.RemoveAt(0);
+            return [document["metadata"]!.AsObject(), document["spec"]!.AsObject(), component];
+        }
     }
 
     /// <exception cref="ClusterException">It is not the manifest of a component.</exception>
@@ -63,7 +97,7 @@ public static class ManifestDifference
 
     private static string Image(V1Pod pod) => pod.Spec.Containers[0].Image;
 
-    private static IEnumerable<string> Flags(V1Pod before, V1Pod after)
+    private static IEnumerable<HostChange> Flags(V1Pod before, V1Pod after)
     {
         var (old, wanted) = (ByName(before), ByName(after));
         foreach (var name in old.Select(f => f.Key).Union(wanted.Select(f => f.Key)))
@@ -71,9 +105,11 @@ public static class ManifestDifference
             var (was, becomes) = (Values(old, name), Values(wanted, name));
             if (was.SequenceEqual(becomes))
                 continue;
-            yield return becomes.Count == 0 ? $"{name} removed"
-            : was.Count == 0 ? Given(name, becomes)
-            : $"{Given(name, was)} → {string.Join(',', becomes)}";
+            var text =
+                becomes.Count == 0 ? $"{name} removed"
+                : was.Count == 0 ? Given(name, becomes)
+                : $"{Given(name, was)} → {string.Join(',', becomes)}";
+            yield return new(name == $"--{EmulatedVersionFlag.Name}" ? ChangeKind.KubernetesVersion : ChangeKind.Setting, text);
         }
 
         static ILookup<string, string> ByName(V1Pod pod) =>

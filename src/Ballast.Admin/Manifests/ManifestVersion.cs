@@ -1,3 +1,4 @@
+using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Flags;
@@ -6,7 +7,7 @@ using k8s.Models;
 namespace Ballast.Admin.Manifests;
 
 /// <summary>The version of Kubernetes in the manifest of a control-plane component.</summary>
-internal static class ManifestVersion
+public static class ManifestVersion
 {
     public const string ApiServer = "kube-apiserver";
 
@@ -23,9 +24,10 @@ internal static class ManifestVersion
         : pod.Spec.Containers[0].Image.StartsWith("ballast/", StringComparison.Ordinal) ? KubernetesVersion.Unstated.Minor
         : KubernetesVersion.MinorOf(ManifestDifference.VersionOf(pod));
 
-    /// <summary>Of the host's API server; null if it has none.</summary>
+    /// <summary>Of the host's API server or, without one, of the next component; null if it has none.</summary>
     public static KubernetesVersion? On(HostPaths paths) =>
-        File.Exists(paths.Manifest(ApiServer)) && MinorOf(ManifestDifference.Read(paths.Manifest(ApiServer))) is { } minor
+        Components.Select(paths.Manifest).FirstOrDefault(file => !FileChecks.IsMissing(file)) is { } manifest
+        && MinorOf(ManifestDifference.Read(manifest)) is { } minor
             ? KubernetesVersion.Nearest(minor)
             : null;
 }

@@ -1,3 +1,4 @@
+using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Tokens;
@@ -81,14 +82,23 @@ public sealed class KubeletStartPhase : IPhase
     }
 
     internal static Daemon Daemon(PhaseContext context) =>
+        Daemon(context.Cluster, context.Host, context.Settings, context.Program, context.IsControlPlane, context.IsNode);
+
+    /// <summary>The kubelet of a machine, with its own settings.</summary>
+    internal static Daemon Daemon(
+        ClusterConfiguration cluster,
+        Host host,
+        HostConfiguration settings,
+        string program,
+        bool isControlPlane,
+        bool isNode
+    ) =>
         KubeletDaemon.Of(
-            context.Host,
-            context.Program,
-            context.IsControlPlane && !context.Settings.HasOwnTaints,
-            context.IsNode,
-            context.Settings.RunsContainers,
-            context.Cluster.PodNetworkDisabled
-                ? [new("default-pod-network", "false"), .. context.Settings.KubeletArguments]
-                : context.Settings.KubeletArguments
+            host,
+            program,
+            isControlPlane && !settings.HasOwnTaints,
+            isNode,
+            settings.RunsContainers,
+            cluster.PodNetworkDisabled ? [new("default-pod-network", "false"), .. settings.KubeletArguments] : settings.KubeletArguments
         );
 }

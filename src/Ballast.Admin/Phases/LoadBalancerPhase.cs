@@ -1,4 +1,3 @@
-using System.Net;
 using Ballast.Admin.Bird;
 using Ballast.Admin.LoadBalancers;
 
@@ -27,11 +26,8 @@ internal sealed class LoadBalancerPhase : IPhase
             var bird = new HostBird(context.Paths);
             bird.Write(bird.Render(bgp, context.Host), context.Host);
         }
-        var beside = context.IsControlPlane ? new[] { new IPEndPoint(context.Host.Address, context.Cluster.ApiPort).ToString() } : [];
-        context.Files.LoadBalancer(
-            context.Neighbours?.ApiServers ?? [.. beside.Append(context.Cluster.ControlPlaneEndpoint).Distinct()],
-            context.IsControlPlane
-        );
+
+        context.Files.LoadBalancer(context.Neighbours?.ApiServers, context.IsControlPlane);
         return Task.FromResult("");
     }
 }

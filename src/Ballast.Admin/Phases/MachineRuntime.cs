@@ -14,7 +14,7 @@ internal sealed class MachineRuntime(HostPaths paths, ISteps steps)
     public async Task<HostConfiguration> DecideAsync(HostConfiguration settings, bool startsKubelet, CancellationToken cancel)
     {
         if (File.Exists(paths.KubeletFlags))
-            return AsBefore(settings);
+            return AsBefore(paths, settings);
         if (settings is { CriSocket: { } given, Runtime: not PodRuntime.Hollow })
         {
             var socket = given.StartsWith(Scheme, StringComparison.Ordinal) ? given[Scheme.Length..] : given;
@@ -23,7 +23,7 @@ internal sealed class MachineRuntime(HostPaths paths, ISteps steps)
                 {
                     Hint = "start that runtime, or name no socket: the host then gets a containerd of its own",
                 };
-            return At(socket, settings);
+            return At(paths, socket, settings);
         }
         var obstacle =
             settings.Runtime is null && paths.Root != "/" ? "a host below --root-dir runs containers only with --runtime containerd" : null;
@@ -43,9 +43,14 @@ internal sealed class MachineRuntime(HostPaths paths, ISteps steps)
     }
 
     /// <summary>With the runtime that the host was set up with.</summary>
-    public HostConfiguration AsBefore(HostConfiguration settings)
+    public static HostConfiguration AsBefore(HostPaths paths, HostConfiguration settings)
     {
-        var kept = KubeletDaemon.CriSocket(paths) is { } socket ? At(socket, settings) : settings with { Runtime = PodRuntime.Hollow };
+        var kept = KubeletDaemon.CriSocket(paths) is { } socket
+            ? At(paths, socket, settings)
+            : settings with
+            {
+                Runtime = PodRuntime.Hollow,
+            };
         if (settings.Runtime is { } asked && asked != kept.Runtime)
             throw new ClusterException($"this host was set up with --runtime {$"{kept.Runtime}".ToLowerInvariant()}", 2)
             {
@@ -54,7 +59,7 @@ internal sealed class MachineRuntime(HostPaths paths, ISteps steps)
         return kept;
     }
 
-    private HostConfiguration At(string socket, HostConfiguration settings) =>
+    private static HostConfiguration At(HostPaths paths, string socket, HostConfiguration settings) =>
         settings with
         {
             Runtime = PodRuntime.Containerd,

@@ -131,49 +131,48 @@ public sealed class ControlPlanePki(HostPaths paths, KeyAlgorithm algorithm, Tim
             name.StartsWith("etcd/", StringComparison.Ordinal) ? "etcd/ca"
             : name == "front-proxy-client" ? "front-proxy-ca"
             : "ca";
-        Ensure(
-            name,
-            ca,
-            name switch
+        Ensure(name, ca, SpecOf(name, names));
+    }
+
+    internal static CertificateSpec SpecOf(string name, PkiNames names) =>
+        name switch
+        {
+            "apiserver" => new CertificateSpec("kube-apiserver")
             {
-                "apiserver" => new CertificateSpec("kube-apiserver")
+                Server = true,
+                DnsNames =
+                [
+                    "kubernetes",
+                    "kubernetes.default",
+                    "kubernetes.default.svc",
+                    $"kubernetes.default.svc.{names.DnsDomain}",
+                    names.HostName,
+                    "localhost",
+                    .. names.EndpointNames,
+                ],
+                Addresses = [names.FirstServiceAddress, names.Address, .. names.EndpointAddresses],
+                ServedAt = names.Address,
+            },
+            "apiserver-kubelet-client" => new CertificateSpec("kube-apiserver-kubelet-client") { Client = true },
+            "front-proxy-client" => new CertificateSpec("front-proxy-client") { Client = true },
+            "etcd/server" or "etcd/peer" when (name == "etcd/peer" ? names.EtcdPeerNames : names.EtcdServerNames) is var more =>
+                new CertificateSpec(names.HostName)
                 {
                     Server = true,
-                    DnsNames =
+                    Client = true,
+                    DnsNames = [names.HostName, "localhost", .. more.Where(other => !IPAddress.TryParse(other, out _))],
+                    Addresses =
                     [
-                        "kubernetes",
-                        "kubernetes.default",
-                        "kubernetes.default.svc",
-                        $"kubernetes.default.svc.{names.DnsDomain}",
-                        names.HostName,
-                        "localhost",
-                        .. names.EndpointNames,
+                        names.Address,
+                        IPAddress.Loopback,
+                        IPAddress.IPv6Loopback,
+                        .. more.Where(other => IPAddress.TryParse(other, out _)).Select(IPAddress.Parse),
                     ],
-                    Addresses = [names.FirstServiceAddress, names.Address, .. names.EndpointAddresses],
                     ServedAt = names.Address,
                 },
-                "apiserver-kubelet-client" => new CertificateSpec("kube-apiserver-kubelet-client") { Client = true },
-                "front-proxy-client" => new CertificateSpec("front-proxy-client") { Client = true },
-                "etcd/server" or "etcd/peer" when (name == "etcd/peer" ? names.EtcdPeerNames : names.EtcdServerNames) is var more =>
-                    new CertificateSpec(names.HostName)
-                    {
-                        Server = true,
-                        Client = true,
-                        DnsNames = [names.HostName, "localhost", .. more.Where(other => !IPAddress.TryParse(other, out _))],
-                        Addresses =
-                        [
-                            names.Address,
-                            IPAddress.Loopback,
-                            IPAddress.IPv6Loopback,
-                            .. more.Where(other => IPAddress.TryParse(other, out _)).Select(IPAddress.Parse),
-                        ],
-                        ServedAt = names.Address,
-                    },
-                "etcd/healthcheck-client" => new CertificateSpec("kube-etcd-healthcheck-client") { Client = true },
-                _ => throw new ArgumentOutOfRangeException(nameof(name), name, "no certificate of a control plane"),
-            }
-        );
-    }
+            "etcd/healthcheck-client" => new CertificateSpec("kube-etcd-healthcheck-client") { Client = true },
+            _ => throw new ArgumentOutOfRangeException(nameof(name), name, "no certificate of a control plane"),
+        };
 
     private CertificateAuthority Authority(string name) =>
         name switch

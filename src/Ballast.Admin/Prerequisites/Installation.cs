@@ -20,7 +20,8 @@ internal sealed record Installation(
     public bool Has(string program, ReleaseArchive? of) =>
         InstalledPrograms.Find(program, of == ReleaseArchive.CniPlugins ? PluginFolders : ProgramFolders) is not null;
 
-    public bool Has(Package package) => package.Programs.All(program => Has(program, package.Archive));
+    public bool Has(Package package) =>
+        package.Programs.All(program => Has(program, package.Archive)) || (!package.IsKnown && IsRegistered(package.Name));
 
     /// <summary>The installed version, if that is too old; otherwise null.</summary>
     public async Task<Version?> OutdatedAsync(Package package, CancellationToken cancel) =>
@@ -33,6 +34,15 @@ internal sealed record Installation(
             : null;
 
     public string FolderFor(ReleaseArchive archive) => archive == ReleaseArchive.CniPlugins ? NewPlugins : NewPrograms;
+
+    /// <summary>Whether dpkg or rpm has a package of this name, or one that provides it.</summary>
+    private bool IsRegistered(string name)
+    {
+        if (Find("apt-get") is null || Find("dpkg-query") is not { } dpkg)
+            return Find("rpm") is { } rpm && new ProcessSpec(rpm, "--query", "--whatprovides", name).Run().ExitCode == 0;
+        var listed = new ProcessSpec(dpkg, "--show", @"--showformat=${db:Status-Status} ${Package} ${Provides}\n").Run().Output;
+        return listed.Split('\n').Any(line => line.Split(' ', ',') is ["installed", .. var names] && names.Contains(name));
+    }
 
     private async Task<Version?> OutdatedCandidateAsync(Package package, CancellationToken cancel)
     {

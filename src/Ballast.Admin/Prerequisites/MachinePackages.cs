@@ -20,6 +20,9 @@ public sealed class MachinePackages(Action<string> say, string? archives = null)
     /// <summary>What a host that announces addresses by BGP needs.</summary>
     public static IReadOnlyList<string> ForBgp { get; } = ["bird2", "iproute2"];
 
+    /// <summary>For the packages that a user has asked for: their services start as the distribution has it.</summary>
+    public bool StartsServices { get; init; }
+
     internal Installation Machine { get; init; } = Installation.OfThisMachine;
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
@@ -76,7 +79,7 @@ public sealed class MachinePackages(Action<string> say, string? archives = null)
     {
         if (missing is [])
             return;
-        var manager = PackageManager.Of(Machine, say, Time);
+        var manager = PackageManager.Of(Machine, say, Time, StartsServices);
         if (!Environment.IsPrivilegedProcess)
             throw new ClusterException($"missing on this machine: {Names(missing)}")
             {

@@ -23,15 +23,19 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
         new("zypper", ["--non-interactive", "install", "--no-recommends"], p => p.Zypper) { Successes = [0, 102, 103, SkippedRepository] },
     ];
 
+    private bool StartsServices { get; init; }
+
     public string Name => kind.Program;
 
     /// <returns>Null if the machine has none of them.</returns>
-    public static PackageManager? Of(Installation machine, Action<string> say, TimeProvider time) =>
-        Kinds.FirstOrDefault(k => machine.Find(k.Program) is not null) is { } kind ? new(kind, machine, say, time) : null;
+    public static PackageManager? Of(Installation machine, Action<string> say, TimeProvider time, bool startsServices = false) =>
+        Kinds.FirstOrDefault(k => machine.Find(k.Program) is not null) is { } kind
+            ? new(kind, machine, say, time) { StartsServices = startsServices }
+            : null;
 
     public string CommandFor(IEnumerable<Package> packages) => string.Join(' ', [Name, .. Arguments(packages)]);
 
-    /// <summary>Installs the packages. Their services are not started, now or at boot.</summary>
+    /// <summary>Installs the packages. Without <see cref="StartsServices"/>, no service is started, now or at boot.</summary>
     /// <returns>Null on success, else the reason.</returns>
     public Task<string?> InstallAsync(IReadOnlyList<Package> packages, CancellationToken cancel) =>
         InstallAsync(packages, Arguments(packages), fromLists: packages, cancel);
@@ -133,8 +137,7 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
     }
 
     private async Task<string?> RunAsync(string[] arguments, CancellationToken cancel) =>
-        await ToTheEndAsync(Command(arguments, mayStartServices: false), [], cancel) is var result
-        && kind.Successes.Contains(result.ExitCode)
+        await ToTheEndAsync(Command(arguments, StartsServices), [], cancel) is var result && kind.Successes.Contains(result.ExitCode)
             ? null
             : $"{Name} {string.Join(' ', arguments)} failed: {result.Failure}";
 
@@ -185,7 +188,7 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
 
     private async Task DisableServicesAsync(IReadOnlyList<Package> packages, CancellationToken cancel)
     {
-        if (machine.Find("systemctl") is not { } systemctl)
+        if (StartsServices || machine.Find("systemctl") is not { } systemctl)
             return;
         foreach (var service in packages.Where(machine.Has).Select(p => p.Service).OfType<string>().Distinct())
         {

@@ -4,6 +4,7 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.Client;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Waiting;
@@ -22,7 +23,7 @@ namespace Ballast.Admin.Rollouts;
 /// </summary>
 /// <param name="host">A control plane, or a host with an etcd member.</param>
 /// <param name="scope">The cluster around it.</param>
-public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time)
+internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time)
 {
     /// <summary>How long one component may take to be healthy again.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
@@ -38,21 +39,8 @@ public sealed class HostRollout(Host host, RolloutScope scope, TimeProvider time
     private readonly ManifestBackups _backups = new(host.Paths);
     private readonly ApiServerDrain _apiServer = new(host, time);
 
-    /// <summary>In rollout order.</summary>
-    public static IReadOnlyList<string> Components { get; } =
-    [
-        "etcd",
-        EtcdHostRole.WitnessComponent,
-        "kube-apiserver",
-        "kube-controller-manager",
-        "kube-scheduler",
-        BackupSettings.Component,
-        HostBalancer.Component,
-        HostProxy.Component,
-    ];
-
     /// <summary>The components to look at, in rollout order.</summary>
-    public IReadOnlyList<string> Only { get; init; } = Components;
+    public IReadOnlyList<string> Only { get; init; } = HostRenderer.Components;
 
     /// <param name="manifest">The new manifest of a component, given the current one.</param>
     /// <param name="cancel">Stops it after the component that is in progress.</param>

@@ -1,4 +1,5 @@
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Rollouts;
@@ -19,7 +20,7 @@ internal sealed class ManifestBackups(HostPaths paths)
     /// <summary>Forgets those of earlier changes.</summary>
     public void Clear()
     {
-        foreach (var component in HostRollout.Components.Where(c => File.Exists(FileOf(c))))
+        foreach (var component in HostRenderer.Components.Where(c => File.Exists(FileOf(c))))
             AtomicFile.Delete(FileOf(component));
     }
 

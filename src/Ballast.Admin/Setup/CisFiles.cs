@@ -8,7 +8,7 @@ namespace Ballast.Admin.Setup;
 /// <summary>What <c>profile: cis</c> needs on a host before a component starts.</summary>
 internal static class CisFiles
 {
-    private const string AuditPolicy = """
+    public const string AuditPolicy = """
         apiVersion: audit.k8s.io/v1
         kind: Policy
         omitStages: [RequestReceived]
@@ -46,11 +46,7 @@ internal static class CisFiles
         if (!cluster.HasCisProfile)
             return;
         if (component == "kube-apiserver")
-        {
             AtomicFile.Folder(Path.GetDirectoryName(paths.AuditLog)!);
-            if (!File.Exists(paths.AuditPolicy))
-                AtomicFile.Write(paths.AuditPolicy, AuditPolicy, AtomicFile.Secret);
-        }
         else if (component == "etcd")
         {
             AtomicFile.Folder(paths.EtcdData);

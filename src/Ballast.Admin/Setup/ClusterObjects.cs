@@ -4,7 +4,6 @@ using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Client;
 using Ballast.Client.Certificates;
-using Ballast.Client.Fencing;
 using Ballast.Client.Nodes;
 using Ballast.Client.Remediation;
 using Ballast.ComponentBase.ClusterDns;
@@ -26,9 +25,8 @@ public static class ClusterObjects
     /// <summary>The ConfigMap's key with the configuration.</summary>
     public const string ConfigurationKey = "ClusterConfiguration";
 
-    private const string EtcdSelfRepairKey = nameof(ClusterConfiguration.EtcdSelfRepair);
     private const string AdditionalEndpointsKey = nameof(ClusterConfiguration.AdditionalEndpoints);
-    private const string ProfileKey = "Profile";
+
     private const string ForwardRulesKey = nameof(ClusterConfiguration.ForwardRules);
 
     /// <summary>Its key with kube-proxy's configuration, if the cluster has one. Every joining host may read this ConfigMap.</summary>
@@ -61,31 +59,27 @@ public static class ClusterObjects
             new V1ConfigMap
             {
                 Metadata = new() { Name = ConfigurationName, NamespaceProperty = "kube-system" },
-                Data = cluster.ProxyConfiguration is { } proxy ? new(Stored(cluster)) { [ProxyKey] = proxy } : Stored(cluster),
+                Data = Stored(cluster),
             },
             cancel
         );
     }
 
-    private static Dictionary<string, string> Stored(ClusterConfiguration cluster)
+    /// <summary>The data of the ConfigMap.</summary>
+    public static Dictionary<string, string> Stored(ClusterConfiguration cluster)
     {
         var data = new Dictionary<string, string> { [ConfigurationKey] = cluster.WithoutSeparateSettings().Render() };
         if (cluster.LoadBalancerServices is { } services)
             data[LoadBalancerServices.Key] = services.Render();
         if (cluster.Bgp is { } bgp)
             data[BgpSettings.Key] = bgp.Render();
-        if (VipGracePeriod.Format(cluster.VirtualAddressGracePeriod) is { } period)
-            data[VipGracePeriod.Key] = period;
-        if (cluster.EvictDeadNodes is { } evicts)
-            data[DeadNodeSetting.Key] = evicts ? "true" : "false";
-        if (cluster.EtcdSelfRepair is { } repairs)
-            data[EtcdSelfRepairKey] = repairs ? "true" : "false";
-        if (cluster.HasCisProfile)
-            data[ProfileKey] = CisProfile.Name;
+        foreach (var setting in KnownSettings.Own.Where(setting => setting.IsSetIn(cluster)))
+            data[setting.Key] = setting.Stored(cluster)!;
+        if (cluster.ProxyConfiguration is { } proxy)
+            data[ProxyKey] = proxy;
         if (cluster.ForwardRules is { } rules)
             data[ForwardRulesKey] = rules;
-        if (cluster.Fencing is { } fencing)
-            data[FencingSettings.Key] = fencing.Render();
+
         if (cluster.Dns is { Problem: null } dns && dns != DnsSettings.None)
             data[DnsSettings.Key] = dns.Render();
         if (cluster.AdditionalEndpoints.Count > 0)
@@ -195,23 +189,19 @@ public static class ClusterObjects
 
     public static ClusterConfiguration ConfigurationIn(V1ConfigMap? map) =>
         map?.Data?.TryGetValue(ConfigurationKey, out var text) == true
-            ? ClusterConfiguration.Parse(text, $"ConfigMap kube-system/{ConfigurationName}") with
+            ? KnownSettings.Own.Aggregate(
+                ClusterConfiguration.Parse(text, $"ConfigMap kube-system/{ConfigurationName}"),
+                (cluster, setting) => setting.Load(cluster, map)
+            ) with
             {
                 ProxyConfiguration = map.Data.TryGetValue(ProxyKey, out var proxy) ? proxy : null,
                 Bgp = map.Data.TryGetValue(BgpSettings.Key, out var bgp) ? BgpSettings.Parse(bgp) : null,
-                VirtualAddressGracePeriod = map.Data.TryGetValue(VipGracePeriod.Key, out var period)
-                    ? VipGracePeriod.Parse(period)
-                        ?? throw new ClusterException(
-                            $"{VipGracePeriod.Key} in the ConfigMap {ConfigurationName} {VipGracePeriod.Expected}"
-                        )
-                    : null,
-                EvictDeadNodes = DeadNodeSetting.In(map),
+
                 Dns = DnsSettings.In(map.Data),
                 AdditionalEndpoints = map.Data.TryGetValue(AdditionalEndpointsKey, out var endpoints) ? ParseEndpoints(endpoints) : [],
-                HasCisProfile = map.Data.TryGetValue(ProfileKey, out var profile) && profile == CisProfile.Name,
+
                 ForwardRules = map.Data.TryGetValue(ForwardRulesKey, out var rules) ? rules : null,
-                EtcdSelfRepair = map.Data.TryGetValue(EtcdSelfRepairKey, out var repairs) ? repairs == "true" : null,
-                Fencing = FencingSettings.In(map, problems => new ClusterException(problems)),
+
                 LoadBalancerServices = map.Data.TryGetValue(LoadBalancerServices.Key, out var services)
                     ? LoadBalancerServices.Parse(services, problems => new ClusterException(problems))
                     : null,
@@ -238,12 +228,17 @@ public static class ClusterObjects
     {
         var maps = client.Resources<V1ConfigMap>();
         var map = await maps.GetAsync("kube-system", ConfigurationName, cancel);
-        var changed = Stored(cluster).Except(map.Data).ToList();
-        var hasLostDns = cluster.Dns == DnsSettings.None && map.Data.Remove(DnsSettings.Key);
-        var hasLostEndpoints = cluster.AdditionalEndpoints.Count == 0 && map.Data.Remove(AdditionalEndpointsKey);
-        var hasLostBgp = cluster.Bgp is null && map.Data.Remove(BgpSettings.Key);
-        var hasLostProfile = !cluster.HasCisProfile && map.Data.Remove(ProfileKey);
-        if (changed.Count == 0 && !hasLostProfile && !hasLostDns && !hasLostEndpoints && !hasLostBgp)
+        var stored = Stored(cluster);
+        var changed = stored.Except(map.Data).ToList();
+        string[] removable =
+        [
+            AdditionalEndpointsKey,
+            BgpSettings.Key,
+            ProxyKey,
+            .. KnownSettings.Own.Where(setting => setting.Rule == SettingRule.Follows).Select(setting => setting.Key),
+        ];
+        var removed = removable.Concat(cluster.Dns == DnsSettings.None ? [DnsSettings.Key] : []).Except(stored.Keys).Count(map.Data.Remove);
+        if (changed.Count + removed == 0)
             return;
         changed.ForEach(entry => map.Data[entry.Key] = entry.Value);
         await maps.UpdateAsync(map, cancel);

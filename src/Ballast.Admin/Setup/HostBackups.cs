@@ -24,7 +24,7 @@ public sealed class HostBackups(HostPaths host)
     /// <returns>False if nothing changed.</returns>
     public bool Apply(BackupSettings settings, HostFiles files, IReadOnlyList<string> etcdUrls, string key, string? s3Credentials)
     {
-        var manifest = files.BackupControllerPod(settings, etcdUrls, s3Credentials is not null).Render();
+        var manifest = files.Pods.BackupController(settings, etcdUrls, s3Credentials is not null).Render();
         // What an earlier schedule has not sent belongs to its target.
         if (!File.Exists(host.Manifest(BackupSettings.Component)) && Directory.Exists(host.ChangeLogSpool))
             Directory.Delete(host.ChangeLogSpool, recursive: true);

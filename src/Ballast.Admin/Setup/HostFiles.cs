@@ -1,17 +1,18 @@
 using System.Net;
-using Ballast.Admin.Bird;
+using Ballast.Admin.Certificates;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Kubeconfigs;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Setup;
 
 /// <summary>
-/// The files that make a machine a host of the cluster: certificates, kubeconfigs, manifests, the kubelet's configuration. What exists is
+/// Sets a host up: issues its certificates and kubeconfigs, and writes what <see cref="HostRenderer"/> renders for it. What exists is
 /// kept, so each method can be run again after a failure.
 /// </summary>
 public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvider time)
@@ -54,9 +55,12 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     /// <summary>The patches that the host is being set up with; null for those that it has kept.</summary>
     public HostPatches? NewPatches { get; init; }
 
-    private HostPatches? Patches => NewPatches ?? HostPatches.KeptOn(_paths);
+    public StaticPodRenderer Pods => new(Spec);
 
-    private ControlPlaneManifests Manifests => new(_paths, host.Name, host.Address, BallastVersion.Text) { ApiPort = cluster.ApiPort };
+    private HostRenderer Renderer => new(Spec);
+
+    /// <summary>Read anew each time, since each phase adds to the host.</summary>
+    private HostSpec Spec => new(cluster, host, HostState.OfNew(_paths, NewPatches));
 
     private PkiNames Names =>
         new(host.Name, host.Address)
@@ -75,6 +79,21 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     /// <summary>Issues a certificate. Its CA must already exist.</summary>
     /// <param name="name">As in <see cref="ControlPlanePki.Ensure(string, PkiNames)"/>.</param>
     public void Certificate(string name) => Pki.Ensure(name, Names);
+
+    internal CertificateSpec SpecOf(string name) => ControlPlanePki.SpecOf(name, Names);
+
+    /// <summary>Any of <see cref="RenderedHost.Certificates"/>, by the name of its file.</summary>
+    internal void Issue(string file)
+    {
+        if (file == ControlPlanePki.EtcdClient)
+            Pki.EnsureEtcdClient();
+        else if (file == BackupSettings.Kubeconfig)
+            BackupControllerKubeconfig();
+        else if (Path.HasExtension(file))
+            Kubeconfig(file, ControlPlaneUsers.Single(user => user.File == file).User, _paths);
+        else
+            Certificate(file);
+    }
 
     public void ControlPlaneKubeconfigs()
     {
@@ -120,39 +139,15 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
 
     private HostBalancer Balancer => new(host);
 
-    /// <param name="seeds">The initial backends: HOST:PORT of API servers or of a load balancer in front of them.</param>
-    public void LoadBalancer(IReadOnlyList<string> seeds, bool isControlPlane)
+    /// <inheritdoc cref="StaticPodRenderer.LoadBalancer"/>
+    public void LoadBalancer(IReadOnlyList<string>? seeds, bool isControlPlane)
     {
         AtomicFile.Folder(Path.GetDirectoryName(_paths.LoadBalancerState)!);
         AtomicFile.Folder(_paths.KubeletCertificates);
-        Manifest(LoadBalancerPod(seeds, isControlPlane));
+        Manifest(Pods.LoadBalancer(seeds, isControlPlane));
     }
 
-    /// <summary>What <see cref="LoadBalancer"/> writes.</summary>
-    public StaticPod LoadBalancerPod(IReadOnlyList<string> seeds, bool isControlPlane) =>
-        new HostBalancer(host)
-        {
-            GracePeriod = cluster.VirtualAddressGracePeriod,
-            BirdSocket = new HostBird(_paths) is { IsSetUp: true } bird ? bird.Socket : null,
-            Fronts =
-            [
-                .. cluster
-                    .ServedEndpoints.Where(endpoint => isControlPlane && endpoint.VirtualAddress is not null)
-                    .Select(endpoint => (Address: endpoint.VirtualAddress!, endpoint.HostPort))
-                    .DistinctBy(front => front.Address)
-                    .OrderBy(front => front.Address, StringComparer.Ordinal),
-            ],
-        }.Pod(WithEndpoint(seeds));
-
-    /// <summary>The endpoint takes the place of an old one among the seeds. The host's own API server stays, even if it was that.</summary>
-    private IReadOnlyList<string> WithEndpoint(IReadOnlyList<string> seeds)
-    {
-        var old = seeds.Intersect(cluster.AdditionalEndpoints.Select(endpoint => endpoint.HostPort)).ToList();
-        var own = host.Address.WithPort(cluster.ApiPort);
-        return old.Count == 0 ? seeds : [.. seeds.Where(seed => seed == own || !old.Contains(seed)).Union([cluster.ControlPlaneEndpoint])];
-    }
-
-    public void KubeProxy() => Manifest(HostProxy.Pod(cluster, host));
+    public void KubeProxy() => Manifest(new StaticPodRenderer(new(cluster, host, HostState.Read(_paths))).KubeProxy());
 
     /// <param name="members">Every member's name and peer URL, this one's included.</param>
     /// <param name="state">Whether the members bootstrap together or this one joins an existing cluster.</param>
@@ -161,7 +156,7 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
         if (_paths.EtcdDataDir is { } folder && !File.Exists(_paths.EtcdDataRecord) && !File.Exists(_paths.Manifest("etcd")))
             Keep(_paths.EtcdDataRecord, folder + "\n");
         AtomicFile.Folder(_paths.EtcdData);
-        Manifest(EtcdPod(members, state));
+        Manifest(Pods.Etcd(members, state));
     }
 
     /// <param name="ca">Where the CA's key is.</param>
@@ -175,37 +170,9 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
     /// <param name="only">The only component to write; null for all.</param>
     public void ControlPlane(IReadOnlyList<string> etcdUrls, string? only = null)
     {
-        foreach (var pod in ControlPlanePods(etcdUrls).Where(p => only is null || p.Component == only))
+        foreach (var pod in Pods.ControlPlane(etcdUrls).Where(p => only is null || p.Component == only))
             Manifest(pod);
     }
-
-    /// <summary>What <see cref="Etcd"/> writes.</summary>
-    public StaticPod EtcdPod(IReadOnlyList<(string Name, string PeerUrl)> members, InitialClusterState state) =>
-        Configured(Manifests.Etcd(members, state));
-
-    /// <summary>What <see cref="ControlPlane"/> writes.</summary>
-    public IReadOnlyList<StaticPod> ControlPlanePods(IReadOnlyList<string> etcdUrls) =>
-        [
-            Configured(Manifests.KubeApiServer(etcdUrls, cluster.ServiceSubnet, cluster.ExternalEtcd?.On(_paths)).WithAdmissionOf(_paths)),
-            Configured(Manifests.KubeControllerManager(cluster.ClusterName, cluster.ServiceSubnet, cluster.PodSubnet)),
-            Configured(Manifests.KubeScheduler()),
-        ];
-
-    /// <summary>The backup-controller with these settings.</summary>
-    /// <param name="settings">The schedule, retention and target.</param>
-    /// <param name="etcdUrls">The client URL of every member.</param>
-    /// <param name="s3">Is the target a bucket, with credentials on this host?</param>
-    public StaticPod BackupControllerPod(BackupSettings settings, IReadOnlyList<string> etcdUrls, bool s3) =>
-        Manifests
-            .BackupController(
-                settings,
-                etcdUrls,
-                s3,
-                cluster.ExternalEtcd?.On(_paths),
-                cluster.ApiServerArguments.LastOrDefault(a => a.Key == "etcd-prefix").Value ?? ControlPlaneManifests.DefaultEtcdPrefix
-            )
-            .With(CisProfile.FlagsOf(BackupSettings.Component, cluster, _paths))
-            .With([.. cluster.ApiServerArguments.Where(flag => flag.Key is "tls-min-version" or "tls-cipher-suites")]);
 
     /// <param name="shared">What all hosts of the cluster have in common, where there is an API server to register with.</param>
     public void KubeletConfiguration(string shared)
@@ -213,72 +180,36 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
         AtomicFile.Folder(_paths.Manifests);
         if (File.Exists(_paths.KubeletConfig))
             return;
-        var text = SharedKubeletConfiguration.On(host, shared, Patches);
+        var file = Renderer.KubeletConfiguration(shared);
         NewPatches?.KeepOn(_paths);
-        AtomicFile.Write(_paths.KubeletConfig, text, AtomicFile.Secret);
+        file.Write();
     }
 
     /// <summary>For a kubelet that only runs its manifests, and relays their metrics.</summary>
     public void KubeletConfigurationWithoutApiServer()
     {
         AtomicFile.Folder(_paths.Manifests);
-        if (!File.Exists(_paths.KubeletConfig))
-        {
-            AtomicFile.Write(
-                _paths.KubeletConfig,
-                $"""
-                apiVersion: kubelet.config.k8s.io/v1beta1
-                kind: KubeletConfiguration
-                address: {host.Address}
-                authentication:
-                  anonymous:
-                    enabled: false
-                  x509:
-                    clientCAFile: {_paths.Pki(_paths.IsExternalEtcd ? "etcd/ca.crt" : "ca.crt")}
-                authorization:
-                  mode: Webhook
-                port: 10250
-                staticPodPath: {_paths.Manifests}
-                {(cluster.HasCisProfile ? CisProfile.KubeletCipherSuites : "")}
-                """,
-                AtomicFile.Secret
-            );
-        }
+        Renderer.StandaloneKubeletConfiguration().Write();
     }
 
     /// <summary>Makes the files and folders that the cluster's configuration adds to the manifests.</summary>
     public void PrepareForManifests()
     {
         foreach (var component in ClusterConfiguration.Components.Append(HostProxy.Component).Where(c => File.Exists(_paths.Manifest(c))))
-        {
             Prepare(component);
-            CisFiles.Prepare(cluster, component, _paths);
-        }
         // Builds up to 0.10.0 let everybody read it.
         if (File.Exists(_paths.KubeletConfig))
             File.SetUnixFileMode(_paths.KubeletConfig, AtomicFile.Secret);
     }
 
-    private void Prepare(string component)
+    internal void Prepare(string component)
     {
         foreach (var volume in cluster.Volumes.Where(volume => volume.Component == component))
             volume.Prepare();
-        if (component == HostProxy.Component && cluster.ProxyConfiguration is { } proxy)
-            Keep(_paths.ProxyConfig, proxy);
+        CisFiles.Prepare(cluster, component, _paths);
+        foreach (var file in Renderer.InputsOf(component))
+            file.Write();
     }
-
-    private StaticPod Configured(StaticPod pod) =>
-        (
-            pod with
-            {
-                Volumes = [.. cluster.Volumes.Where(volume => volume.Component == pod.Component)],
-                Variables = [.. cluster.Variables.Where(variable => variable.Component == pod.Component)],
-                Patches = Patches,
-            }
-        )
-            .With(ManifestVersion.FlagsOf(pod.Component, cluster.ServedVersion))
-            .With(CisProfile.FlagsOf(pod.Component, cluster, _paths))
-            .With(cluster.ArgumentsOf(pod.Component));
 
     private void Keep(string setting, string text)
     {
@@ -288,12 +219,11 @@ public sealed class HostFiles(ClusterConfiguration cluster, Host host, TimeProvi
 
     private void Manifest(StaticPod pod)
     {
-        CisFiles.Prepare(cluster, pod.Component, _paths);
+        Prepare(pod.Component);
         if (File.Exists(_paths.Manifest(pod.Component)))
             return;
         var text = pod.Render();
         NewPatches?.KeepOn(_paths);
-        Prepare(pod.Component);
         AtomicFile.Write(_paths.Manifest(pod.Component), text, AtomicFile.Secret);
     }
 }

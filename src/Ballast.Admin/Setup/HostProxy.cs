@@ -78,8 +78,8 @@ public static class HostProxy
     /// <summary>Flags win over the cluster's KubeProxyConfiguration, so the metrics have one only if that leaves them alone.</summary>
     private static IEnumerable<string> ConfiguredFlags(ClusterConfiguration cluster, Host host)
     {
-        if (cluster.ProxyConfiguration is not null)
-            yield return $"--config={host.Paths.ProxyConfig}";
+        if (cluster.ProxyConfiguration is { } text)
+            yield return $"--config={host.Paths.ProxyConfig(text)}";
         if (Setting(cluster.ProxyConfiguration, "metricsBindAddress") is null)
             yield return $"--metrics-bind-address={new IPEndPoint(host.Loopback, MetricsPort)}";
     }

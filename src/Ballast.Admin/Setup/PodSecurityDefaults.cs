@@ -30,15 +30,13 @@ internal static class PodSecurityDefaults
             AtomicFile.Write(paths.AdmissionConfiguration, Configuration, AtomicFile.Public);
     }
 
-    /// <summary>Has the API server read the file, if the host has it.</summary>
+    /// <summary>Has the API server read the file.</summary>
     public static StaticPod WithAdmissionOf(this StaticPod apiServer, HostPaths paths) =>
-        File.Exists(paths.AdmissionConfiguration)
-            ? apiServer.With([new("admission-control-config-file", paths.AdmissionConfiguration)]) with
+        apiServer.With([new("admission-control-config-file", paths.AdmissionConfiguration)]) with
+        {
+            HostPaths = new Dictionary<string, string>(apiServer.HostPaths)
             {
-                HostPaths = new Dictionary<string, string>(apiServer.HostPaths)
-                {
-                    ["admission"] = Path.GetDirectoryName(paths.AdmissionConfiguration)!,
-                },
-            }
-            : apiServer;
+                ["admission"] = Path.GetDirectoryName(paths.AdmissionConfiguration)!,
+            },
+        };
 }

@@ -5,6 +5,7 @@ using Ballast.Admin.Kubeconfigs;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.ComponentBase.Http;
 
 namespace Ballast.Admin.Status;
@@ -23,7 +24,7 @@ internal sealed class ComponentReadiness(string flags, TimeProvider time)
         // The state of a host that is stopped or paused as a whole says enough.
         if (processes.All(process => process.Paused || process.Component == HostProcesses.Watchdog))
             return [];
-        return (await Task.WhenAll(HostRollout.Components.Select(AskAsync))).OfType<HostProblem>();
+        return (await Task.WhenAll(HostRenderer.Components.Select(AskAsync))).OfType<HostProblem>();
 
         async Task<HostProblem?> AskAsync(string component)
         {

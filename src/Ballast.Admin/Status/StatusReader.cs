@@ -156,6 +156,11 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
         var remediation = RemediationStatus.Of(log, time.GetUtcNow()).Recent(time.GetUtcNow());
         var bindings = await MissingBindings.FindAsync(api, cancel) is { } missing ? OfBindings(missing) : [];
         var requests = await PendingServingRequests.FindAsync(api, time.GetUtcNow().UtcDateTime, cancel);
-        return (leases.Items, remediation, [.. bindings, .. requests, .. await UnfinishedChanges.FindAsync(api, source.Flags, cancel)]);
+        var outdated = await OutdatedServers.FindAsync(api, source.Files.First().Paths, cancel);
+        return (
+            leases.Items,
+            remediation,
+            [.. bindings, .. requests, .. outdated, .. await UnfinishedChanges.FindAsync(api, source.Flags, cancel)]
+        );
     }
 }

@@ -3,8 +3,10 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
+using Ballast.Admin.Manifests;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.Client;
 using k8s.Models;
 
@@ -25,6 +27,9 @@ public sealed record UpgradeOutcome(IReadOnlyList<string> Hosts, bool Configurat
 public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps steps, TimeProvider time)
 {
     private static readonly Dictionary<(string, string), string> UnknownVersions = [];
+
+    /// <summary>Null for those that each host has kept.</summary>
+    public HostPatches? Patches { get; init; }
 
     /// <inheritdoc cref="HostTarget.Drains"/>
     internal bool Drains { get; init; } = true;
@@ -49,6 +54,11 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
             var others = await hostSet.NodesElsewhereAsync(api, cancel);
             return others is [] ? here : [.. here, .. await new OtherHosts(api, others).PlanAsync(wanted, cancel)];
         });
+
+    /// <summary>Warns of the objects that use what the wanted version of Kubernetes lacks.</summary>
+    /// <exception cref="ClusterException">The rules for version skew cannot be kept.</exception>
+    public Task CheckVersionAsync(ApiClient api, ClusterConfiguration current, ClusterConfiguration wanted, CancellationToken cancel) =>
+        new VersionUpgrade(hostSet, api, wanted.ServedVersion, steps).CheckAsync(current.ServedVersion, force: false, cancel);
 
     /// <summary>Upgrades these hosts and the cluster's configuration.</summary>
     /// <exception cref="ClusterException">
@@ -184,7 +194,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         var etcd = new EtcdUpgrade(scope, steps, time);
         await etcd.CheckAsync(targets.Select(t => t.Host), cancel);
         foreach (var target in targets.Where(t => t.Plan(UnknownVersions).Any(c => c.IsNeeded)))
-            await new UpgradePreflight(wanted, program, time).RequireAsync(target.Host, cancel);
+            await new UpgradePreflight(wanted, program).RequireAsync(target.Host, cancel);
         var changed = new List<string>();
         foreach (var (i, target) in targets.Index())
         {
@@ -218,10 +228,12 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
     private HostTarget TargetOf(ManagedHost host, ClusterConfiguration wanted, VersionSkew? skew = null) =>
         new(
             host.Host,
-            new(host.Host, wanted, program, host.EtcdUrls, time)
-            {
-                VersionOf = component => skew?.Allowed(host.Host.Name, component, wanted.ServedVersion) ?? wanted.ServedVersion,
-            },
+            () =>
+                HostSpec.Read(wanted, host.Host, program).With(Patches) with
+                {
+                    EtcdUrls = host.EtcdUrls,
+                    VersionOf = component => skew?.Allowed(host.Host.Name, component, wanted.ServedVersion) ?? wanted.ServedVersion,
+                },
             host.Daemon,
             host.IsNode
         )

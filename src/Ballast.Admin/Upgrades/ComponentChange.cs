@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using Ballast.Admin.Hosts;
 using Ballast.ComponentBase.ClusterDns;
 
 namespace Ballast.Admin.Upgrades;
@@ -8,9 +10,17 @@ namespace Ballast.Admin.Upgrades;
 /// <param name="Component"><c>kube-apiserver</c>, <c>kubelet</c> …</param>
 /// <param name="Current">Its version now; empty if it cannot be determined.</param>
 /// <param name="Target">Its version afterwards.</param>
-/// <param name="Changes">What else changes: the program, flags. Empty if it stays as it is.</param>
-public sealed record ComponentChange(string Host, string Component, string Current, string Target, IReadOnlyList<string> Changes)
+/// <param name="Differences">What else changes: the program, flags. Empty if it stays as it is.</param>
+public sealed record ComponentChange(
+    string Host,
+    string Component,
+    string Current,
+    string Target,
+    [property: JsonIgnore] IReadOnlyList<HostChange> Differences
+)
 {
+    public IReadOnlyList<string> Changes => [.. Differences.Select(difference => difference.Text)];
+
     public bool IsNeeded => Changes.Count > 0 || (Current.Length > 0 && Current != Target);
 
     /// <summary>The DNS settings are in no host's files, so they get a row of their own if they change.</summary>
@@ -23,6 +33,17 @@ public sealed record ComponentChange(string Host, string Component, string Curre
             select after[name] is null ? $"{name} removed"
             : before[name] is null ? $"{name} added"
             : $"{name} changed";
-        return current == wanted ? [] : [new("(all)", DnsSettings.Field, "", "", [.. changes.DefaultIfEmpty("invalid settings removed")])];
+        return current == wanted
+            ? []
+            :
+            [
+                new(
+                    "(all)",
+                    DnsSettings.Field,
+                    "",
+                    "",
+                    [.. changes.DefaultIfEmpty("invalid settings removed").Select(text => new HostChange(ChangeKind.Setting, text))]
+                ),
+            ];
     }
 }

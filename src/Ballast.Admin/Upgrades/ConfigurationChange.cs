@@ -17,92 +17,109 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
     /// <summary>Go back to an earlier version of Kubernetes even if objects use what it lacks.</summary>
     public bool Force { get; init; }
 
+    /// <summary>It comes from <c>apply</c>, which does the rest of the work on every host.</summary>
+    private bool IsOfClusterFile { get; init; }
+
+    public static ConfigurationChange OfClusterFile(ClusterConfiguration file) => new(file, []) { IsOfClusterFile = true };
+
     /// <exception cref="ClusterException">It asks for what an upgrade cannot change.</exception>
     public ClusterConfiguration On(ClusterConfiguration current)
     {
-        var wanted = File is null
-            ? current
-            : ClusterConfiguration.Components.Aggregate(Agreeing(current, File), (all, component) =>
-                all.With(component, File.ArgumentsOf(component))
+        var wanted = Changeable(current);
+        if (wanted.ApiPort != current.ApiPort)
+            throw new ClusterException(
+                $"the API servers listen on port {current.ApiPort}, and an upgrade cannot change their secure-port: "
+                    + "restore a backup onto new machines",
+                2
             );
-        if (File is not null)
-            wanted = (File.ApiPort == ClusterConfiguration.DefaultPort ? wanted.WithApiPort(current.ApiPort) : wanted) with
-            {
-                Volumes = File.Volumes,
-                Variables = File.Variables,
-                Dns = File.Dns,
-                HasCisProfile = File.HasCisProfile,
-                ForwardRules = File.ForwardRules ?? current.ForwardRules,
-                LoadBalancerServices = File.LoadBalancerServices ?? current.LoadBalancerServices,
-                VirtualAddressGracePeriod = File.VirtualAddressGracePeriod ?? current.VirtualAddressGracePeriod,
-                EvictDeadNodes = File.EvictDeadNodes ?? current.EvictDeadNodes,
-                Fencing = File.Fencing ?? current.Fencing,
-                EtcdSelfRepair = File.EtcdSelfRepair ?? current.EtcdSelfRepair,
-            };
-        wanted = Arguments.Aggregate(wanted, With) with
-        {
-            KubernetesVersion = KubernetesVersion ?? File?.KubernetesVersion ?? current.KubernetesVersion,
-        };
+        RefuseFixed(wanted);
         EtcdOverrideChecks.RefuseMovingLeases(current, wanted);
         if (AddressChecks.ProblemOfVirtualAddress(wanted) is { } problem)
             throw new ClusterException($"the virtual address would stop working: {problem}", 2);
         if (File is not null && DnsChecks.Problems(wanted).ToList() is [var (field, misfit), ..])
             throw new ClusterException($"dns.{field}: {misfit}", 2);
-        return wanted.ApiPort == current.ApiPort
-            ? wanted
-            : throw new ClusterException(
-                $"the API servers listen on port {current.ApiPort}, and an upgrade cannot change their secure-port",
-                2
-            );
+        return wanted;
     }
 
     /// <summary>Whether there is anything to store. A file also mends DNS settings that somebody has edited into nonsense.</summary>
     /// <inheritdoc cref="On" path="/exception"/>
     public bool Changes(ClusterConfiguration current) =>
-        On(current) is var wanted && (wanted.Render() != current.Render() || wanted.Dns != current.Dns);
+        On(current) is var wanted
+        && (wanted.Render() != current.Render() || wanted.Dns != current.Dns || wanted.ProxyConfiguration != current.ProxyConfiguration);
 
-    /// <summary>Clients and pods rely on certificate names, addresses and networks, so an upgrade must not change them.</summary>
-    private static ClusterConfiguration Agreeing(ClusterConfiguration current, ClusterConfiguration file)
+    /// <summary>A sentence for each setting that will not be as in a new cluster of this file.</summary>
+    public IEnumerable<string> Staying(ClusterConfiguration current)
     {
-        var unset = new ClusterConfiguration();
+        var wanted = Changeable(current);
+        foreach (var setting in KnownSettings.All.Where(setting => setting.Rule is not (SettingRule.Follows or SettingRule.HasOwnSteps)))
+        {
+            // The URL of a webhook may have a token.
+            if (setting.TextOf(wanted) is { } value && value != setting.TextOf(File!) && value != setting.Default)
+                yield return $"{setting.Name} stays {(value is ['{', ..] ? "as it is" : value)}, although the file does not say so: {setting.Way}";
+        }
+        if (NamesMembers(current) && !NamesMembers(wanted))
+            yield return $"the API servers keep the members that {ControlPlaneEtcd.Flag} named: to change them, set that flag";
+
+        static bool NamesMembers(ClusterConfiguration cluster) => cluster.ApiServerArguments.Any(flag => flag.Key == ControlPlaneEtcd.Flag);
+    }
+
+    /// <summary>With all that an upgrade can change, whatever else is asked for.</summary>
+    internal ClusterConfiguration Changeable(ClusterConfiguration current)
+    {
+        var wanted = Arguments.Aggregate(File is null ? current : WithFile(current, File), With);
+        return wanted with { KubernetesVersion = KubernetesVersion ?? wanted.KubernetesVersion };
+    }
+
+    private ClusterConfiguration WithFile(ClusterConfiguration current, ClusterConfiguration file)
+    {
+        // The members of an etcd that is about to move keep their settings.
+        if (IsOfClusterFile && (current.ExternalEtcd ?? file.ExternalEtcd) is not null)
+            file = file.WithEtcdOf(current);
+        var wanted = ClusterConfiguration.Components.Aggregate(current, (all, component) =>
+            all.With(component, file.ArgumentsOf(component))
+        );
+        return KnownSettings
+            .All.Where(setting =>
+                (IsOfClusterFile || !setting.NeedsApply) && (setting.Rule == SettingRule.Follows || setting.IsSetIn(file))
+            )
+            .Aggregate(file.ApiPort == ClusterConfiguration.DefaultPort ? wanted.WithApiPort(current.ApiPort) : wanted, (all, setting) =>
+                setting.Take(all, file)
+            );
+    }
+
+    /// <summary>Clients and pods rely on certificate names, addresses and networks.</summary>
+    private void RefuseFixed(ClusterConfiguration wanted)
+    {
+        if (File is null)
+            return;
+        var (file, cluster) = (AtApiPort(File), AtApiPort(wanted));
         foreach (
-            var (field, value) in new (string, Func<ClusterConfiguration, string>)[]
-            {
-                ("clusterName", c => c.ClusterName),
-                ("controlPlaneEndpoint", c =>
-                    c.ControlPlaneEndpoint.Replace($":{ClusterConfiguration.DefaultPort}", $":{current.ApiPort}", StringComparison.Ordinal)
-                ),
-                ("virtualAddress", c => $"{c.VirtualAddress}"),
-                (BgpSettings.Field, c => $"{c.Bgp}"),
-                ("networking.dnsDomain", c => c.DnsDomain),
-                ("networking.serviceSubnet", c => c.ServiceSubnet),
-                ("networking.podSubnet", c => c.PodSubnet),
-                ("dns.disabled", c => c.DnsDisabled ? "true" : "false"),
-                ("podNetwork.disabled", c => c.PodNetworkDisabled ? "true" : "false"),
-                ("proxy.disabled", c => c.ProxyDisabled ? "true" : "false"),
-                ("encryptionAlgorithm", c => c.KeyAlgorithm.ToString()),
-                ("etcd.external.endpoints", c => string.Join(", ", c.ExternalEtcd?.Endpoints ?? [])),
-                ("etcd.local.dataDir", c => c.EtcdDataDir),
-                ("etcd.local.serverCertSANs", c => string.Join(", ", c.EtcdServerSans)),
-                ("etcd.local.peerCertSANs", c => string.Join(", ", c.EtcdPeerSans)),
-                ("apiServer.certSANs", c => string.Join(", ", c.CertSans)),
-            }
+            var setting in KnownSettings.All.Where(setting =>
+                setting.Rule is not (SettingRule.Follows or SettingRule.Stays) && (setting.NeedsApply || setting.Rule == SettingRule.Fixed)
+            )
         )
         {
-            if (value(file) != value(unset) && value(file) != value(current))
+            if (setting.IsSetIn(file) && setting.TextOf(file) != setting.TextOf(cluster))
                 throw new ClusterException(
-                    $"{field} is \"{value(file)}\" in the file and \"{value(current)}\" in the cluster: an upgrade changes only "
-                        + "programs and flags",
+                    $"{setting.Name} is \"{setting.TextOf(file)}\" in the file and \"{setting.TextOf(cluster)}\" in the cluster"
+                        + (IsOfClusterFile ? $": {setting.Way}" : ": an upgrade changes only programs and flags"),
                     2
                 )
                 {
-                    Hint =
-                        field is "controlPlaneEndpoint" or "virtualAddress" ? "ballast apply changes the endpoint"
-                        : field == BgpSettings.Field ? "ballast apply changes it"
-                        : null,
+                    Hint = setting.NeedsApply ? "ballast apply changes it" : setting.Way,
                 };
         }
-        return current;
+
+        // A file need not repeat the port that the cluster was made with.
+        ClusterConfiguration AtApiPort(ClusterConfiguration other) =>
+            other with
+            {
+                ControlPlaneEndpoint = other.ControlPlaneEndpoint.Replace(
+                    $":{ClusterConfiguration.DefaultPort}",
+                    $":{wanted.ApiPort}",
+                    StringComparison.Ordinal
+                ),
+            };
     }
 
     private static ClusterConfiguration With(ClusterConfiguration configuration, string argument)

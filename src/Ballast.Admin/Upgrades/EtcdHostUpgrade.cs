@@ -1,7 +1,9 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Manifests;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Upgrades;
@@ -15,12 +17,14 @@ public sealed class EtcdHostUpgrade(HostPaths paths, string program, ISteps step
     /// <summary>Replaces that configuration, once the host is healthy with it.</summary>
     public ClusterConfiguration? Wanted { get; init; }
 
+    /// <inheritdoc cref="ClusterUpgrade.Patches"/>
+    public HostPatches? Patches { get; init; }
+
     /// <exception cref="ClusterException">The host has an etcd that its member must not run.</exception>
     public async Task<IReadOnlyList<ComponentChange>> PlanAsync(CancellationToken cancel)
     {
         var host = HostIdentity.Read(paths);
-        using var own = ClusterEtcd.Connect([host], time);
-        var running = (await EtcdMembership.AskAsync(own, own.Endpoints[0], cancel))?.Version ?? "";
+        var running = await RunningAsync(host, time, cancel);
         var plan = Target().Plan(new Dictionary<(string, string), string> { [(host.Name, "etcd")] = running });
         return await new EtcdUpgrade(await RolloutScope.OfEtcdHostAsync(host, time, cancel), steps, time).PlanAsync([host], plan, cancel);
     }
@@ -34,19 +38,41 @@ public sealed class EtcdHostUpgrade(HostPaths paths, string program, ISteps step
         var scope = await RolloutScope.OfEtcdHostAsync(host, time, cancel);
         var etcd = new EtcdUpgrade(scope, steps, time);
         await etcd.CheckAsync([host], cancel);
-        await new UpgradePreflight(Cluster(), program, time).RequireAsync(host, cancel);
+        await new UpgradePreflight(Cluster(), program).RequireAsync(host, cancel);
         var isChanged = await new HostUpgrade(target, scope, api: null, steps, time).RunAsync(cancel) | await etcd.RunAsync(host, cancel);
         if (Wanted is not null)
             AtomicFile.Write(paths.EtcdHostConfiguration, Wanted.Render(), AtomicFile.Secret);
         return isChanged;
     }
 
-    private ClusterConfiguration Cluster() =>
-        Wanted ?? ClusterConfiguration.Parse(File.ReadAllText(paths.EtcdHostConfiguration), paths.EtcdHostConfiguration);
+    public static ClusterConfiguration StoredOn(HostPaths paths) =>
+        ClusterConfiguration.Parse(File.ReadAllText(paths.EtcdHostConfiguration), paths.EtcdHostConfiguration);
+
+    /// <summary>The version that a host's member runs, and the one that is installed there; null if they are the same.</summary>
+    /// <inheritdoc cref="PlanAsync" path="/exception"/>
+    public static async Task<(string Running, string Installed)?> PendingVersionAsync(
+        Host host,
+        TimeProvider time,
+        CancellationToken cancel
+    )
+    {
+        var scope = await RolloutScope.OfEtcdHostAsync(host, time, cancel);
+        return await new MemberUpgrade(scope.Etcd, host, time).PendingAsync(cancel) is { } installed
+            ? (await RunningAsync(host, time, cancel), installed)
+            : null;
+    }
+
+    private static async Task<string> RunningAsync(Host host, TimeProvider time, CancellationToken cancel)
+    {
+        using var own = ClusterEtcd.Connect([host], time);
+        return (await EtcdMembership.AskAsync(own, own.Endpoints[0], cancel))?.Version ?? "";
+    }
+
+    private ClusterConfiguration Cluster() => Wanted ?? StoredOn(paths);
 
     private HostTarget Target()
     {
         var host = HostIdentity.Read(paths);
-        return new(host, new(host, Cluster(), program, null, time), KubeletDaemon.Kept(paths, program), IsNode: false);
+        return new(host, () => HostSpec.Read(Cluster(), host, program).With(Patches), KubeletDaemon.Kept(paths, program), IsNode: false);
     }
 }

@@ -31,7 +31,11 @@ internal sealed class EtcdUpgrade(RolloutScope scope, ISteps steps, TimeProvider
                     ? c with
                     {
                         Target = version,
-                        Changes = [$"version {c.Current} → {version}", .. c.Changes],
+                        Differences =
+                        [
+                            new(ChangeKind.EtcdVersion, $"version {c.Current} → {version}", version) { Component = "etcd" },
+                            .. c.Differences,
+                        ],
                     }
                     : c
             ),

@@ -1,16 +1,16 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.ComponentBase;
 
 namespace Ballast.Admin.Upgrades;
 
 /// <summary>A host and its desired state after an upgrade.</summary>
-/// <param name="Manifests">Its static pod manifests.</param>
+/// <param name="Spec">Looks at the host each time, because an upgrade changes it.</param>
 /// <param name="Daemon">The kubelet, or the load balancer.</param>
 /// <param name="IsNode">False if it has no Node object, so there is nothing to drain.</param>
-internal sealed record HostTarget(Host Host, UpgradedManifests Manifests, Daemon Daemon, bool IsNode)
+internal sealed record HostTarget(Host Host, Func<HostSpec> Spec, Daemon Daemon, bool IsNode)
 {
     /// <summary>What the kubelet will report. It follows the API servers without a restart.</summary>
     public string KubeletVersion { get; init; } = KubernetesVersion.Unstated.GitVersion;
@@ -20,28 +20,41 @@ internal sealed record HostTarget(Host Host, UpgradedManifests Manifests, Daemon
 
     /// <summary>Every component, including unchanged ones.</summary>
     /// <param name="versions">The running versions by host and component, where the files do not record them.</param>
-    public IReadOnlyList<ComponentChange> Plan(IReadOnlyDictionary<(string Host, string Component), string> versions) =>
-        [
-            .. HostRollout.Components.Where(c => File.Exists(Host.Paths.Manifest(c))).Select(c => StaticPod(c, versions)),
-            DaemonChange(versions),
-        ];
+    public IReadOnlyList<ComponentChange> Plan(IReadOnlyDictionary<(string Host, string Component), string> versions)
+    {
+        var spec = Spec();
+        return [.. spec.Components.Select(component => StaticPod(spec, component, versions)), DaemonChange(versions)];
+    }
+
+    /// <param name="running">The daemon's command now; empty if it does not run.</param>
+    public static IReadOnlyList<HostChange> ChangesOf(Daemon daemon, IReadOnlyList<string> running) =>
+        running switch
+        {
+            [] => [new(ChangeKind.Setting, "it is not running") { Component = daemon.Name }],
+            [var program, ..] when program != daemon.Command[0] => [new(ChangeKind.Program, $"program {program} → {daemon.Command[0]}")],
+            // A load balancer discovers its backends; those on its command line are only seeds.
+            _ when daemon.Name == "kubelet" && !running.SequenceEqual(daemon.Command) =>
+            [
+                new(ChangeKind.Setting, "flags") { Component = daemon.Name },
+            ],
+            _ => [],
+        };
 
     /// <summary>The command of the daemon that runs; empty if it does not.</summary>
     public IReadOnlyList<string> Running =>
         new HostProcesses(Host.Paths).List().Where(p => p.Component == Daemon.Name).MinBy(p => p.StartTicks)?.Command() ?? [];
 
-    private ComponentChange StaticPod(string component, IReadOnlyDictionary<(string, string), string> versions)
+    private ComponentChange StaticPod(HostSpec spec, string component, IReadOnlyDictionary<(string, string), string> versions)
     {
-        var current = File.ReadAllText(Host.Paths.Manifest(component));
-        var wanted = Manifests.Of(component, current);
+        var (current, wanted) = (spec.State.Manifests[component], new HostRenderer(spec).Manifest(component));
         // The image of etcd names no version: the host's own program runs.
         var known = versions.GetValueOrDefault((Host.Name, component), "");
         return new(
             Host.Name,
             component,
             component == "etcd" ? known : ManifestDifference.VersionOf(ManifestDifference.Parse(current)),
-            component == "etcd" ? known : ManifestDifference.VersionOf(ManifestDifference.Parse(wanted)),
-            ManifestDifference.Of(current, wanted, Running is [var program, ..] ? program : null)
+            component == "etcd" ? known : ManifestDifference.VersionOf(ManifestDifference.Parse(wanted.Text)),
+            [.. HostDifference.Of(wanted, spec.State).Where(change => change.Remedy == Remedy.Upgrade)]
         );
     }
 
@@ -52,15 +65,8 @@ internal sealed record HostTarget(Host Host, UpgradedManifests Manifests, Daemon
             Daemon.Name == "kubelet" ? KubeletVersion
             : Daemon.Command is [_, HostBalancer.Component, ..] ? BallastVersion.Text
             : "";
-        string[] changes = Running switch
-        {
-            [] => ["it is not running"],
-            [var program, ..] when program != Daemon.Command[0] => [$"program {program} → {Daemon.Command[0]}"],
-            // A load balancer discovers its backends; those on its command line are only seeds.
-            var running when Daemon.Name == "kubelet" && !running.SequenceEqual(Daemon.Command) => ["flags"],
-            _ => [],
-        };
-        var current = versions.GetValueOrDefault((Host.Name, Daemon.Name), changes.Length == 0 ? target : "");
+        var changes = ChangesOf(Daemon, Running);
+        var current = versions.GetValueOrDefault((Host.Name, Daemon.Name), changes.Count == 0 ? target : "");
         return new(Host.Name, Daemon.Name, current, target, changes);
     }
 }

@@ -1,7 +1,9 @@
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Manifests;
 using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.Client;
-using Ballast.ComponentBase.Flags;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -54,6 +56,8 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
                 Hint = (failed as ClusterException)?.Hint,
             };
         }
+        if (_backup.Find()?.Command[0] is { } previous && previous != target.Daemon.Command[0])
+            new InstalledBuilds(target.Host.Paths).KeepForRollback(previous);
         await EndAsync(cancel);
         return true;
     }
@@ -64,8 +68,7 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
         return await node.DrainAsync(leaves: [], DrainTimeout, cancel);
     }
 
-    private static bool IsOnlyOfVersion(ComponentChange change) =>
-        change.Changes is [var flag] && flag.StartsWith($"--{EmulatedVersionFlag.Name}", StringComparison.Ordinal);
+    private static bool IsOnlyOfVersion(ComponentChange change) => change.Differences is [{ Kind: ChangeKind.KubernetesVersion }];
 
     /// <summary>An interruption is none: the next run goes on from there.</summary>
     private static bool IsFailure(Exception e, CancellationToken cancel) =>
@@ -90,9 +93,25 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
 
     private async Task<string> ManifestsAsync(CancellationToken cancel)
     {
-        await target.Manifests.EnsureNamedAsync(api, cancel);
-        var taken = await _rollout.RunAsync(target.Manifests.Of, cancel);
+        await PrepareAsync(cancel);
+        var taken = await _rollout.RunAsync((component, _) => new StaticPodRenderer(target.Spec()).Manifest(component), cancel);
         return taken.Count > 0 ? string.Join(", ", taken) : "they are up to date";
+    }
+
+    /// <summary>Creates what the new manifests reference and a host from an older build lacks.</summary>
+    private async Task PrepareAsync(CancellationToken cancel)
+    {
+        var spec = target.Spec();
+        var files = new HostFiles(spec.Cluster, target.Host, time);
+        files.PrepareForManifests();
+        if (api is null || !spec.IsControlPlane)
+            return;
+        await ClusterObjects.EnsureRemediationRolesAsync(api, cancel);
+        await ClusterObjects.EnsureFrontRenewalRolesAsync(api, cancel);
+        if (!spec.Components.Contains(BackupSettings.Component))
+            return;
+        await ClusterObjects.EnsureBackupControllerRoleAsync(api, cancel);
+        files.BackupControllerKubeconfig();
     }
 
     private Task RestartAsync(string title, Daemon daemon, DaemonHealth health, CancellationToken cancel) =>

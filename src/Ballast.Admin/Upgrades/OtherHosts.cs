@@ -1,6 +1,7 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using k8s.Models;
@@ -22,7 +23,7 @@ internal sealed class OtherHosts(ApiClient api, IReadOnlyList<V1Node> nodes)
             .ThenBy(n => n.Metadata.Name, StringComparer.Ordinal)
             .SelectMany(node =>
                 pods[node.Metadata.Name]
-                    .OrderBy(p => HostRollout.Components.ToList().IndexOf(p.Metadata.Labels["component"]))
+                    .OrderBy(p => HostRenderer.Components.ToList().IndexOf(p.Metadata.Labels["component"]))
                     .Select(pod => PodChange(node.Metadata.Name, pod, wanted))
                     .Append(KubeletChange(node, wanted))
             );
@@ -47,6 +48,12 @@ internal sealed class OtherHosts(ApiClient api, IReadOnlyList<V1Node> nodes)
             && minor != wanted.ServedVersion.Minor
         )
             missing = missing.Append($"Kubernetes 1.{minor} → {wanted.ServedVersion}");
-        return new(node, component, version, component == "etcd" ? "" : BallastVersion.Text, [.. missing]);
+        return new(
+            node,
+            component,
+            version,
+            component == "etcd" ? "" : BallastVersion.Text,
+            [.. missing.Select(text => new HostChange(ChangeKind.Setting, text))]
+        );
     }
 }

@@ -1,7 +1,7 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup.Rendering;
 
 namespace Ballast.Admin.Upgrades;
 
@@ -18,7 +18,7 @@ internal static class OwnStaticPods
             return null;
         var own = Directory
             .GetFiles(paths.Manifests)
-            .Except(HostRollout.Components.Select(paths.Manifest))
+            .Except(HostRenderer.Components.Select(paths.Manifest))
             .Select(Path.GetFileName)
             .Where(name => name is not ['.', ..])
             .Order(StringComparer.Ordinal)

@@ -26,5 +26,5 @@ public sealed class QuickBuildUpgrade(IHostSet hostSet, string program, ISteps s
     private static bool IsQuick(string path) => Path.IsPathRooted(path) && QuickBuild.IsIn(Path.GetDirectoryName(path));
 
     private static bool KeepsAllButProgram(ComponentChange change) =>
-        !(change with { Changes = [.. change.Changes.Where(text => !text.StartsWith("program ", StringComparison.Ordinal))] }).IsNeeded;
+        !(change with { Differences = [.. change.Differences.Where(difference => difference.Kind != ChangeKind.Program)] }).IsNeeded;
 }

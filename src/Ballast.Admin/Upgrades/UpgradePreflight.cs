@@ -1,14 +1,15 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases.Preflight;
-using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Setup.Rendering;
 
 namespace Ballast.Admin.Upgrades;
 
 /// <summary>The preflight checks for what this build needs of a host, and the build that set it up may not have needed.</summary>
-public sealed class UpgradePreflight(ClusterConfiguration wanted, string program, TimeProvider time)
+public sealed class UpgradePreflight(ClusterConfiguration wanted, string program)
 {
     private const int EtcdPort = 2379;
 
@@ -30,11 +31,11 @@ public sealed class UpgradePreflight(ClusterConfiguration wanted, string program
 
     private bool EtcdGainsLoopback(Host host)
     {
-        if (!File.Exists(host.Paths.Manifest("etcd")))
+        if (FileChecks.IsMissing(host.Paths.Manifest("etcd")))
             return false;
         var current = File.ReadAllText(host.Paths.Manifest("etcd"));
         string[] addresses = [$"{host.Loopback}", "localhost", "0.0.0.0", "[::]"];
-        return !Listens(current) && Listens(new UpgradedManifests(host, wanted, program, null, time).Of("etcd", current));
+        return !Listens(current) && Listens(new StaticPodRenderer(HostSpec.Read(wanted, host, program)).Manifest("etcd"));
 
         bool Listens(string manifest) =>
             ManifestDifference.FlagOf(ManifestDifference.Parse(manifest), "listen-client-urls") is { } urls

@@ -4,6 +4,8 @@ using Ballast.Admin.Certificates;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.HostSets;
+using Ballast.Admin.Phases;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Rotations;
 using Ballast.Admin.Rotations.Keys;
@@ -24,6 +26,8 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
 {
     private const int KubeletPort = 10250;
 
+    public IReadOnlyList<string> SkipPhases { get; init; } = [];
+
     protected override async Task<ClusterFacts> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();
@@ -36,11 +40,13 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
         );
         var role = current.ExternalEtcd is null ? ClusterFileRole.Witness : ClusterFileRole.Etcd;
         var alone = members.Where(member => hosts.All(host => host.Member?.Id != member.Id));
-        return Compared(
+        var facts = Compared(
             current,
             new()
             {
                 Name = current.ClusterName,
+                Stored = ClusterObjects.Stored(current),
+                History = await RecordApply.HistoryAsync(api, agent.Steps, cancel),
                 Endpoint = current.ControlPlaneEndpoint,
                 Endpoints = Cluster is null ? null : await new EndpointSurvey(agent, api, current).RunAsync(Cluster.Read(), cancel),
                 Authorities = [.. Authorities.In(agent.Paths.Pki("ca.crt")), .. Authorities.In(agent.Paths.Pki("etcd/ca.crt"))],
@@ -58,14 +64,14 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
                 Backups = await BackupSettingsMap.FindAsync(api, cancel),
             }
         );
+        return facts with { Problems = [.. facts.Problems, .. await OfVersionAsync(current, agent, api, cancel)] };
     }
 
-    private ClusterFacts Compared(ClusterConfiguration current, ClusterFacts facts)
+    internal ClusterFacts Compared(ClusterConfiguration current, ClusterFacts facts)
     {
         if (Cluster?.Read() is not { } wanted)
             return facts;
-        if (wanted.ProxyConfiguration != current.ProxyConfiguration)
-            facts = facts with { Warnings = ["the KubeProxyConfiguration is not the one that the cluster was made with, which stays"] };
+
         // Steps of their own change BGP, the endpoint and where etcd is, before any upgrade.
         (facts, current) = (facts with { HasOtherBgp = wanted.Bgp != current.Bgp }, current with { Bgp = wanted.Bgp });
         if (facts.Endpoints is { } endpoints)
@@ -74,11 +80,31 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
             current = current.WithEtcdOf(wanted);
         try
         {
-            return facts with { HasOtherConfiguration = new ConfigurationChange(wanted, []).Changes(current) };
+            return facts with
+            {
+                HasOtherConfiguration = ConfigurationChange.OfClusterFile(wanted).Changes(current),
+                Staying = [.. ConfigurationChange.OfClusterFile(AddonPhase.Without(SkipPhases, wanted)).Staying(current)],
+            };
         }
         catch (ClusterException fixedForLife)
         {
             return facts with { Problems = [fixedForLife.Message] };
+        }
+    }
+
+    private async Task<string[]> OfVersionAsync(ClusterConfiguration current, HostAgent agent, ApiClient api, CancellationToken cancel)
+    {
+        if (Cluster?.Read() is not { KubernetesVersion: { } version } wanted || version == current.ServedVersion)
+            return [];
+        try
+        {
+            var host = new MachineHostSet(agent.Paths, agent.Program, agent.Time, agent.Kubeconfig);
+            await new ClusterUpgrade(host, agent.Program, agent.Steps, agent.Time).CheckVersionAsync(api, current, wanted, cancel);
+            return [];
+        }
+        catch (ClusterException refused)
+        {
+            return [refused.Hint is { } hint ? $"{refused.Message}; {hint}" : refused.Message];
         }
     }
 

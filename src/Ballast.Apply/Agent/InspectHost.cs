@@ -1,28 +1,24 @@
 using System.Net;
-using System.Security.Cryptography;
 using Ballast.Admin;
 using Ballast.Admin.ApiEndpoints;
 using Ballast.Admin.Configuration;
-using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.HostSets;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases;
-using Ballast.Admin.Phases.Preflight;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.Admin.Tokens;
-using Ballast.Admin.Upgrades;
 using Ballast.Apply.Facts;
 using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Apply.Agent;
 
-/// <summary>Compares this machine with the file, and changes nothing.</summary>
+/// <summary>Says what this machine is, and what has to be installed on it. It changes nothing.</summary>
 /// <param name="Program">Where this build is, or will be, installed.</param>
-/// <param name="Files">The SHA-256 of each file that it should have, by path.</param>
-internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, string Program, IReadOnlyDictionary<string, string> Files)
+/// <param name="Files">Those that it should have a copy of, each with its hash in place of its text.</param>
+internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, string Program, IReadOnlyList<HostFile> Files)
     : Request<HostFacts>
 {
     /// <summary>The configuration to check, on a control plane of a file with monitoring.</summary>
@@ -31,6 +27,9 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
     /// <summary>The names of the files of <c>--archives</c>.</summary>
     public IReadOnlyList<string> Archives { get; init; } = [];
 
+    /// <summary>The file's <c>packages</c>.</summary>
+    public IReadOnlyList<string> ExtraPackages { get; init; } = [];
+
     private bool IsNode => Entry.Role is ClusterFileRole.ControlPlane or ClusterFileRole.Worker;
 
     protected override async Task<HostFacts> RunAsync(HostAgent agent, CancellationToken cancel)
@@ -38,56 +37,58 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         var (paths, cluster) = (agent.Paths, Cluster.Read());
         var hostName = HostConfiguration.NodeName(Dns.GetHostName());
         var host = new Host(Entry.Name ?? hostName, IPAddress.Parse(Entry.Address), paths);
-        var (needed, problems) = await new MachinePackages(agent.Steps.Warn).SurveyAsync(Packages(cluster).Distinct(), Archives, cancel);
+        var (packages, copies) = (HostRenderer.PackagesOf(cluster, Entry.Role, Entry.Settings()).ToList(), new CopiedFiles(paths));
+        var stale = Files.Where(file => !copies.IsCurrent(file.Path, file.Text, file.Mode)).Select(file => file.Path).ToList();
+        var kubelet = KubeletDaemon.ProcessOn(paths)?.Command();
+        var (needed, problems) = await new MachinePackages(agent.Steps.Warn).SurveyAsync(packages, Archives, cancel);
         var facts = new HostFacts
         {
             HostName = hostName,
             HasAddress = (await new LocalHost(host, Program, agent.Time).AddressesAsync(cancel)).Contains(host.Address),
             Authorities = Authorities.In(paths.Pki(paths.IsExternalEtcd ? "etcd/ca.crt" : "ca.crt")),
-            Setup = SetupOf(paths),
+            Setup = SetupOf(paths, kubelet is not null),
+            Build = kubelet is [var running, ..] ? InstalledBuilds.VersionOf(running) : null,
             Unfinished = UnfinishedWork.On(paths),
             HasAbandonedPods = File.Exists(paths.AbandonedPods),
             MissingPackages = needed,
             Problems = problems,
-            StaleFiles = [.. Files.Where(file => HashOf(file.Key) != file.Value).Select(file => file.Key)],
+            MissingExtraPackages = IsNode ? MachinePackages.MissingOf(ExtraPackages.Except(packages)) : [],
+            StaleFiles = stale,
+            Warnings = [.. stale.Where(copies.IsEdited).Select(file => $"{file} has been edited, and is replaced")],
             Backups = BackupsOf(paths),
             Etcd = EtcdFacts.On(paths),
         };
         if (facts.HasAddress)
             facts = facts with { Monitoring = await MonitoringAsync(host, agent, cancel) };
         if (facts is { HasAddress: true, IsFinished: true })
-            facts = await ComparedAsync(facts, cluster, agent, cancel);
+            facts = facts with { IsStopped = kubelet is null };
         else if (facts.HasAddress)
             facts = await CheckedAsync(facts, host, cluster, agent, cancel);
-        if (facts.Changes.Count > 0)
-            facts = facts.With(await new UpgradePreflight(cluster, Program, agent.Time).FindAsync(host, cancel));
-        return facts with { Now = agent.Time.GetUtcNow() };
+
+        return facts with
+        {
+            Now = agent.Time.GetUtcNow(),
+        };
     }
 
     private bool HasEtcd(ClusterConfiguration cluster) =>
         !IsNode || (Entry.Role == ClusterFileRole.ControlPlane && cluster.ExternalEtcd is null);
 
-    private string[] Packages(ClusterConfiguration cluster) =>
-        [
-            // A control plane without a member needs etcd to prove its backups.
-            .. Entry.Role != ClusterFileRole.Worker ? MachinePackages.ForEtcd : [],
-            .. !IsNode ? []
-            : Entry.CriSocket is null ? MachinePackages.ForContainers
-            : cluster.ProxyDisabled ? []
-            : MachinePackages.ForProxy,
-            .. IsNode && cluster.Bgp?.PeersIn(Entry.Settings().Zone) is [_, ..] ? MachinePackages.ForBgp : [],
-        ];
-
-    private static JoinedAs? SetupOf(HostPaths paths)
+    /// <summary>One file that is lost must not make it look like another kind of host.</summary>
+    private JoinedAs? SetupOf(HostPaths paths, bool hasKubelet)
     {
-        if (!File.Exists(paths.KubeletFlags) || HostIdentity.Name(paths) is not { } name || HostIdentity.Address(paths) is not { } address)
+        var hasFlags = File.Exists(paths.KubeletFlags);
+        var address = HostIdentity.Address(paths)?.ToString() ?? (hasFlags ? Entry.Address : null);
+        if (!(hasFlags || hasKubelet) || address is null || HostIdentity.Name(paths) is not { } name)
             return null;
         var role =
             paths.IsExternalEtcd ? ClusterFileRole.Etcd
             : paths.IsWitness ? ClusterFileRole.Witness
-            : HostIdentity.IsControlPlane(paths) ? ClusterFileRole.ControlPlane
+            : HostIdentity.IsControlPlane(paths)
+            || (Entry.Role == ClusterFileRole.ControlPlane && File.Exists(paths.Kubeconfig("scheduler.conf")))
+                ? ClusterFileRole.ControlPlane
             : ClusterFileRole.Worker;
-        return new(name, $"{address}", role);
+        return new(name, address, role);
     }
 
     public static BackupSetup? BackupsOf(HostPaths paths)
@@ -118,9 +119,6 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         };
     }
 
-    private static string? HashOf(string file) =>
-        File.Exists(file) ? Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))) : null;
-
     /// <summary>What <c>init</c> or <c>join</c> would find.</summary>
     private async Task<HostFacts> CheckedAsync(
         HostFacts facts,
@@ -144,89 +142,4 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         var findings = await PreflightPhase.FindAsync(context, cancel);
         return facts.With(findings.Where(finding => !facts.MissingPackages.Select(MachinePackages.VersionCheckOf).Contains(finding.Check)));
     }
-
-    /// <summary>What <c>upgrade plan</c> would find.</summary>
-    private async Task<HostFacts> ComparedAsync(HostFacts facts, ClusterConfiguration cluster, HostAgent agent, CancellationToken cancel)
-    {
-        if (new HostProcesses(agent.Paths).List().All(process => process.Component != "kubelet"))
-            return facts with { IsStopped = true };
-        try
-        {
-            if (agent.Paths.IsExternalEtcd)
-            {
-                var member = new EtcdHostUpgrade(agent.Paths, Program, agent.Steps, agent.Time) { Wanted = cluster };
-                return With(facts, await member.PlanAsync(cancel));
-            }
-            facts = await WithEndpointAsync(facts, cluster, agent, cancel);
-            if (!agent.Paths.RunsOnlyEtcd)
-            {
-                var kubelet = await KubeletChange.ToAsync(cluster, Entry.Settings(), agent.Paths, Program, agent.Steps, agent.Time, cancel);
-                facts = facts with { KubeletChanges = kubelet.Plan() };
-            }
-            var upgrade = new ClusterUpgrade(new MachineHostSet(agent.Paths, Program, agent.Time), Program, agent.Steps, agent.Time);
-            // Steps of their own change BGP, the endpoint and where etcd is. The second renews the load balancer's whole manifest.
-            var change = new ConfigurationChange(
-                cluster with
-                {
-                    ExternalEtcd = null,
-                    ControlPlaneEndpoint = "",
-                    VirtualAddress = null,
-                    Bgp = null,
-                },
-                []
-            );
-            var own = (await upgrade.PlanAsync(change, cancel)).Where(c => c.Host == facts.Setup!.Name);
-            return With(facts, own.Where(c => c.Component != HostBalancer.Component || !facts.Endpoint!.IsStale));
-        }
-        catch (ClusterException refused) when (refused.ExitCode == 2)
-        {
-            return facts; // The file asks for what no upgrade can change, and the cluster's facts say so once for all hosts.
-        }
-        catch (Exception silent)
-            when (silent is ClusterException or IOException or OperationCanceledException && !cancel.IsCancellationRequested)
-        {
-            var hint = silent is ClusterException { Hint: { } advice } ? $"; {advice}" : "";
-            return facts with { Warnings = [$"whether it needs an upgrade is unknown: {silent.Message}{hint}"] };
-        }
-    }
-
-    private Task<HostFacts> WithEndpointAsync(HostFacts facts, ClusterConfiguration cluster, HostAgent agent, CancellationToken cancel) =>
-        ApiFailures.TranslateAsync(async () =>
-        {
-            var host = await HostEndpoint.OfAsync(agent.Paths, Program, agent.Time, cancel);
-            var hasOldPassword = cluster.Bgp?.Peers.Any(peer => facts.StaleFiles.Contains(peer.PasswordFile)) == true;
-            var bgp = await BgpFacts.OfAsync(host.BgpChangeTo(cluster, Entry.Settings().Zone), agent.Paths, hasOldPassword, cancel);
-            var findings = bgp is { IsWanted: true } ? await BgpCheck.FindAsync(agent.Paths, cancel) : [];
-            facts = facts.With(findings.Select(finding => finding.Ignoring(Entry.IgnoredChecks)));
-            return facts with
-            {
-                Endpoint = new(host.IsStale, [.. host.Additional.SelectMany(host.ClientsOf)]),
-                Bgp = bgp,
-                Problems = [.. facts.Problems, .. await host.ObstaclesAsync(cluster.Endpoint, cluster.Bgp is not null, cancel)],
-            };
-        });
-
-    private static HostFacts With(HostFacts facts, IEnumerable<ComponentChange> plan)
-    {
-        var needed = plan.Where(change => change.IsNeeded).ToList();
-        return facts with
-        {
-            Changes = [.. needed.SelectMany(InWords).Distinct()],
-            PendingEtcd = needed
-                .Find(c =>
-                    c.Component == "etcd"
-                    && EtcdVersions.Parse(c.Target) is { } to
-                    && EtcdVersions.Parse(c.Current) is { } from
-                    && EtcdVersions.MinorOf(to) != EtcdVersions.MinorOf(from)
-                )
-                ?.Target,
-        };
-    }
-
-    /// <summary>A new build is the same news for every component.</summary>
-    private static IEnumerable<string> InWords(ComponentChange change) =>
-        change
-            .Changes.DefaultIfEmpty($"{change.Current} → {change.Target}")
-            .Where(what => change.Changes.Count == 1 || !what.StartsWith("image ", StringComparison.Ordinal))
-            .Select(what => what.StartsWith("program ", StringComparison.Ordinal) ? what : $"{change.Component} {what}");
 }

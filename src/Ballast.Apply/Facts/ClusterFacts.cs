@@ -20,6 +20,14 @@ internal sealed record ClusterFacts
     /// <summary>Their Nodes are deleted, and their certificates still work.</summary>
     public IReadOnlyList<string> FormerNodes { get; init; } = [];
 
+    /// <summary>Its configuration, as the data of <c>kubeadm-config</c>.</summary>
+    public IDictionary<string, string>? Stored { get; init; }
+
+    public IReadOnlyList<AppliedFile> History { get; init; } = [];
+
+    /// <summary>The settings that keep a value which the file does not have, a sentence each.</summary>
+    public IReadOnlyList<string> Staying { get; init; } = [];
+
     /// <summary>Whether the file's flags differ from those that the cluster has stored.</summary>
     public bool HasOtherConfiguration { get; init; }
 

@@ -1,4 +1,5 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases.Preflight;
 
@@ -28,16 +29,16 @@ internal sealed record HostFacts
     /// <summary><c>reset --force</c> could not stop its pods, and it has not rebooted since.</summary>
     public bool HasAbandonedPods { get; init; }
 
-    /// <summary>What an upgrade to this build and the file's flags would change.</summary>
-    public IReadOnlyList<string> Changes { get; init; } = [];
+    /// <summary>The version of Ballast that its kubelet runs; null if that is unknown.</summary>
+    public string? Build { get; init; }
+
+    /// <summary>How it differs from what this build renders for it.</summary>
+    public IReadOnlyList<HostChange> Changes { get; init; } = [];
 
     /// <summary>The new minor version of etcd that is installed, and that its member would start with; null if there is none.</summary>
     public string? PendingEtcd { get; init; }
 
-    /// <summary>How its kubelet's settings differ from the file's.</summary>
-    public IReadOnlyList<string> KubeletChanges { get; init; } = [];
-
-    /// <summary>Null on a host of etcd, and on one that could not read the cluster's configuration.</summary>
+    /// <summary>Null on a host of etcd, and on one that could not be compared with the file.</summary>
     public HostEndpointFacts? Endpoint { get; init; }
 
     /// <summary>Null if its BGP is as the file says.</summary>
@@ -45,7 +46,10 @@ internal sealed record HostFacts
 
     public IReadOnlyList<string> MissingPackages { get; init; } = [];
 
-    /// <summary>The files for registries that are not as the cluster's file says.</summary>
+    /// <summary>Of the file's <c>packages</c>.</summary>
+    public IReadOnlyList<string> MissingExtraPackages { get; init; } = [];
+
+    /// <summary>The copied files, such as those for registries, that are not as the cluster's file says.</summary>
     public IReadOnlyList<string> StaleFiles { get; init; } = [];
 
     /// <summary>Null if it takes none.</summary>
@@ -62,6 +66,10 @@ internal sealed record HostFacts
     public bool IsEmpty => Setup is null && Authorities.Count == 0 && Unfinished == Unfinished.Nothing;
 
     public bool IsFinished => Setup is not null && Unfinished == Unfinished.Nothing;
+
+    public IReadOnlyList<HostChange> Needing(Remedy remedy) => [.. Changes.Where(change => change.Remedy == remedy)];
+
+    public bool Has(ChangeKind kind) => Changes.Any(change => change.Kind == kind);
 
     public HostFacts With(IEnumerable<PreflightFinding> findings)
     {

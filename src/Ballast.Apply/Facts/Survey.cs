@@ -62,6 +62,21 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
 
     public string Version { get; init; } = "";
 
+    /// <summary>Null unless the run is one that the cluster records.</summary>
+    public AppliedFile? Run { get; init; }
+
+    public bool MayDowngrade { get; init; }
+
+    /// <summary>With what the file itself says, and no facts yet.</summary>
+    public static Survey Of(ClusterFile file) =>
+        new(file.Cluster.ClusterName, [])
+        {
+            Configuration = file.Cluster,
+            NamesBackups = file.Given.Contains("backups"),
+            NamesChangeLog = file.Backups.NamesChangeLog,
+            EncryptSecrets = file.Given.Contains("encryptSecrets") ? file.EncryptSecrets : null,
+        };
+
     public bool Prunes(PruneScope scope) => Prune.HasFlag(scope);
 }
 

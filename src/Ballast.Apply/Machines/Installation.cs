@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Ballast.Admin;
+using Ballast.Admin.Hosts;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Apply.Machines;
@@ -10,7 +11,7 @@ namespace Ballast.Apply.Machines;
 /// </summary>
 internal sealed class Installation(Machine machine, ProgramPackage package)
 {
-    public const string Folder = "/opt/ballast";
+    public const string Folder = InstalledBuilds.Folder;
 
     private const string Probe = """
         for tool in flock tar gzip; do
@@ -56,6 +57,8 @@ internal sealed class Installation(Machine machine, ProgramPackage package)
     private bool _hasUpload;
     private string _architecture = "";
 
+    private string Uploaded => $"{_upload}/{package.Version}/ballast";
+
     /// <summary>Makes the program usable on the machine.</summary>
     /// <param name="uploading">Is told if that will take a while.</param>
     /// <returns>Whether it is installed already, as the machine's <c>ballast</c>.</returns>
@@ -65,7 +68,9 @@ internal sealed class Installation(Machine machine, ProgramPackage package)
         var found = (await machine.ShellAsync(Probe, [package.Home], cancel)).Split('\n');
         _architecture = ProgramPackage.ArchitectureOf(found[0]);
         machine.Ballast.OwnBuild = $"{package.Home}/ballast";
-        if (found[1] == "absent")
+        if (found[1] == "absent" && _hasUpload)
+            machine.Ballast.OwnBuild = Uploaded;
+        else if (found[1] == "absent")
             await uploading(() => UploadAsync(cancel));
         return found[1] == "default";
     }
@@ -114,6 +119,6 @@ internal sealed class Installation(Machine machine, ProgramPackage package)
         _hasUpload = true;
         await machine.Host.WriteFileAsync($"{_upload}/program.tar.gz", content, AtomicFile.Secret, cancel);
         await machine.ShellAsync(Unpack, [_upload], cancel);
-        machine.Ballast.OwnBuild = $"{_upload}/{package.Version}/ballast";
+        machine.Ballast.OwnBuild = Uploaded;
     }
 }

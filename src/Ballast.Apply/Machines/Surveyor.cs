@@ -1,8 +1,8 @@
 using System.Net;
-using System.Security.Cryptography;
 using System.Text;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Agent;
@@ -17,25 +17,37 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
 {
     private readonly ClusterFile _file = inputs.File;
 
+    private string Program => $"{inputs.Package.Home}/ballast";
+
     public async Task<Survey> RunAsync(CancellationToken cancel)
     {
-        var survey = new Survey(_file.Cluster.ClusterName, [])
+        var survey = Survey.Of(_file) with
         {
-            Configuration = _file.Cluster,
-            Backups = inputs.Backups,
-            NamesBackups = _file.Given.Contains("backups"),
-            NamesChangeLog = _file.Backups.NamesChangeLog,
-            EncryptSecrets = _file.Given.Contains("encryptSecrets") ? _file.EncryptSecrets : null,
-            Monitoring = inputs.Monitoring,
             Manifests = inputs.AddOns.Manifests.Files.Count,
             Restore = inputs.Restore?.Facts,
+            Run = AppliedFile.Of(_file, inputs.Package.Version, time),
+        };
+        survey = await OfFileAsync(survey, $"Check {Fleet.Count(fleet.Hosts.Count)}", cancel);
+        return await new AddOnSurveyor(inputs.AddOns, fleet).RunAsync(survey, progress, cancel);
+    }
+
+    /// <summary>Without add-ons: the API has confirmed those, and controllers may have changed them since.</summary>
+    public Task<Survey> AgainAsync(CancellationToken cancel) => OfFileAsync(Survey.Of(_file), "Compare with the file again", cancel);
+
+    private async Task<Survey> OfFileAsync(Survey survey, string title, CancellationToken cancel)
+    {
+        survey = survey with
+        {
+            Backups = inputs.Backups,
+            Monitoring = inputs.Monitoring,
             Prune = inputs.Options.Prune,
             Version = inputs.Package.Version,
+            MayDowngrade = inputs.Options.Downgrade,
         };
-        await progress.RunAsync("", $"Check {Fleet.Count(fleet.Hosts.Count)}", async () =>
+        await progress.RunAsync("", title, async () =>
         {
             survey = await WithClusterAsync(survey with { Hosts = await InspectAsync(fleet.Hosts, cancel) }, cancel);
-            survey = survey with { Hosts = [.. survey.Hosts.Zip(fleet.Hosts, (host, way) => Named(host, way, survey.Cluster))] };
+            survey = await ComparedAsync(survey, cancel);
             survey = survey with { Hosts = await new PortSurvey(_file, fleet, inputs.Options.Parallel).RunAsync(survey, cancel) };
             if (survey is { Cluster: null, Restore: { IsTest: false } backup })
                 survey = survey with { Restore = backup with { SignOfLife = await SignOfLifeAsync(survey, cancel) } };
@@ -47,7 +59,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
                     "etcd is external, but not in the file: if Ballast has set it up, --prune=hosts moves it to the control planes"
                 );
         });
-        return await new AddOnSurveyor(inputs.AddOns, fleet).RunAsync(survey, progress, cancel);
+        return survey;
     }
 
     /// <summary>Only the hosts and the cluster as they are, for a run that leaves the file's other differences alone.</summary>
@@ -59,7 +71,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             survey = survey with { Hosts = await InspectAsync(fleet.Hosts, cancel) };
             var surveyor = new ClusterSurveyor(new(Cluster: null, survey.HasEtcdHosts));
             (survey, fleet.ControlPlane) = await surveyor.RunAsync(survey, fleet.Hosts.Select(host => host.Machine), cancel);
-            survey = survey with { Hosts = [.. survey.Hosts.Zip(fleet.Hosts, (host, way) => Named(host, way, survey.Cluster))] };
+            survey = await ComparedAsync(survey, cancel);
         });
         return survey;
     }
@@ -103,16 +115,44 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             .FirstOrDefault();
     }
 
-    private async Task<SurveyedHost[]> InspectAsync(IReadOnlyList<FleetHost> hosts, CancellationToken cancel)
+    private Task<SurveyedHost[]> InspectAsync(IReadOnlyList<FleetHost> hosts, CancellationToken cancel) =>
+        EachAsync(hosts.Count, (i, token) => InspectAsync(hosts[i], token), cancel);
+
+    private async Task<Survey> ComparedAsync(Survey survey, CancellationToken cancel) =>
+        survey with
+        {
+            Hosts = await EachAsync(survey.Hosts.Count, (i, token) => CompareAsync(survey.Hosts[i], fleet.Hosts[i], survey, token), cancel),
+        };
+
+    private async Task<SurveyedHost[]> EachAsync(int count, Func<int, CancellationToken, Task<SurveyedHost>> ask, CancellationToken cancel)
     {
-        var found = new SurveyedHost[hosts.Count];
-        await Parallel.ForAsync(
-            0,
-            hosts.Count,
-            new ParallelOptions { MaxDegreeOfParallelism = inputs.Options.Parallel, CancellationToken = cancel },
-            async (i, token) => found[i] = await InspectAsync(hosts[i], token)
-        );
+        var found = new SurveyedHost[count];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = inputs.Options.Parallel, CancellationToken = cancel };
+        await Parallel.ForAsync(0, count, options, async (i, token) => found[i] = await ask(i, token));
         return found;
+    }
+
+    /// <summary>The plan refuses a host of another cluster, and one that has joined as something else.</summary>
+    private async Task<SurveyedHost> CompareAsync(SurveyedHost host, FleetHost way, Survey survey, CancellationToken cancel)
+    {
+        host = Named(host, way, survey.Cluster);
+        if (
+            host.Facts is not { HasAddress: true, IsFinished: true } facts
+            || facts.Setup != new JoinedAs(host.Name, host.Address, host.Role)
+        )
+            return host;
+        var mayRevive = survey is { ClusterError: not null, Restore: null } && host.Role != ClusterFileRole.Worker;
+        if (!mayRevive && survey.Cluster?.Authorities.Intersect(facts.Authorities).Any() != true)
+            return host;
+        try
+        {
+            var request = new CompareHost(HostDocuments.Of(_file, way.Entry, host.Name, survey.Cluster), facts, Program);
+            return host with { Facts = await way.Machine.AskAsync(request, cancel) };
+        }
+        catch (Exception failed) when (failed is IOException or ClusterException)
+        {
+            return Failed(host, failed);
+        }
     }
 
     private async Task<SurveyedHost> InspectAsync(FleetHost host, CancellationToken cancel)
@@ -125,13 +165,14 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             CertSans = [.. _file.SettingsOf(entry).NodeIPs, .. entry.CertSans],
         };
         if (host.Error is { } error)
-            return Failed(error);
+            return Failed(silent, error);
         try
         {
             var isInstalled = await host.Installation.PrepareAsync(work => progress.RunAsync(machine.Name, "Upload ballast", work), cancel);
-            var files = inputs.Files.GetValueOrDefault(entry, []).ToDictionary(file => file.Path, file => HashOf(file.Text));
-            var request = new InspectHost(HostEntry.Of(_file, entry), DocumentsFor(_file, entry), $"{inputs.Package.Home}/ballast", files)
+            var files = inputs.Files.GetValueOrDefault(entry, []).Select(file => file with { Text = FileChecks.HashOf(file.Text) });
+            var request = new InspectHost(HostEntry.Of(_file, entry), DocumentsFor(_file, entry), Program, [.. files])
             {
+                ExtraPackages = _file.Packages,
                 Alertmanager = _file.ControlPlanes.Contains(entry) ? inputs.Monitoring?.Alertmanager : null,
                 Archives = inputs.Options.Archives is { } folder
                     ? [.. Directory.GetFiles(folder).Select(file => Path.GetFileName(file))]
@@ -148,16 +189,17 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
         }
         catch (Exception failed) when (failed is IOException or ClusterException)
         {
-            return Failed(failed);
+            return Failed(silent, failed);
         }
-
-        SurveyedHost Failed(Exception why) =>
-            silent with
-            {
-                Error = why.Message,
-                IsDown = why is SshException { Failure: SshFailure.Unreachable },
-            };
     }
+
+    private static SurveyedHost Failed(SurveyedHost host, Exception why) =>
+        host with
+        {
+            Facts = null,
+            Error = why.Message,
+            IsDown = why is SshException { Failure: SshFailure.Unreachable },
+        };
 
     public static ClusterDocuments DocumentsFor(ClusterFile file, ClusterFileHost host) =>
         ClusterDocuments.Of(host.Role == ClusterFileRole.Etcd ? file.ClusterOfEtcdHosts : file.Cluster);
@@ -165,9 +207,10 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
     private async Task<Survey> WithClusterAsync(Survey survey, CancellationToken cancel)
     {
         var mayChangeEtcd = survey.HasEtcdHosts || (survey.Prunes(PruneScope.Hosts) && _file.Cluster.ExternalEtcd is null);
-        var request = new DescribeCluster(ClusterDocuments.Of(_file.Cluster), mayChangeEtcd);
+        var request = new DescribeCluster(ClusterDocuments.Of(_file.Cluster), mayChangeEtcd) { SkipPhases = _file.SkipPhases };
         var machines = fleet.Hosts.Select(host => host.Machine);
-        (survey, fleet.ControlPlane) = await new ClusterSurveyor(request).RunAsync(survey, machines, cancel);
+        (survey, var answered) = await new ClusterSurveyor(request).RunAsync(survey, machines, cancel);
+        fleet.ControlPlane = answered ?? fleet.ControlPlane;
         return survey;
     }
 
@@ -191,6 +234,4 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             Role = known.Role,
             Ssh = _file.Ssh with { Host = known.Address },
         };
-
-    private static string HashOf(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }

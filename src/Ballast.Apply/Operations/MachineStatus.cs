@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Status;
 using Ballast.Apply.Ssh;
@@ -27,7 +28,17 @@ public sealed class MachineStatus(ClusterMachines machines)
                 IsControlPlane(host) ? new HostBallast(host).AskAsync<ClusterStatus>(["status"], token) : OwnAsync(host, token),
             cancel
         );
-        return Merge(answers, machines.Flags);
+        var status = Merge(answers, machines.Flags);
+        var outdated = await ClusterMachines.OnEachAsync(
+            [.. answers.Where(answer => answer.Failure is null).Select(answer => answer.Host)],
+            (host, token) => OutdatedAsync(host, status, token),
+            cancel
+        );
+        var unsaid = outdated
+            .Select(answer => answer.Problem ?? answer.Value)
+            .OfType<string>()
+            .Where(problem => !status.Problems.Any(said => said.EndsWith(problem, StringComparison.Ordinal)));
+        return status with { Problems = [.. status.Problems, .. unsaid] };
     }
 
     /// <exception cref="ClusterException">No control plane can tell.</exception>
@@ -53,6 +64,15 @@ public sealed class MachineStatus(ClusterMachines machines)
                 return await new HostBallast(host).AskAsync<Diagnosis>(["doctor"], token);
             }
         }
+    }
+
+    /// <summary>A build that knows no revocations cannot say so itself.</summary>
+    private static async Task<string?> OutdatedAsync(SshHost host, ClusterStatus status, CancellationToken cancel)
+    {
+        var manifest = host.Paths.Manifest(IsControlPlane(host) ? "kube-apiserver" : HostBalancer.Component);
+        var found = await host.RunAsync(new("sh", "-c", """[ -d "$0" ] && cat "$1" """, host.Paths.Pki("ca.revoked"), manifest), cancel);
+        var name = status.Hosts.FirstOrDefault(known => known.Address == $"{host.Entry.Address}")?.Name ?? host.Name;
+        return found.Output.Length == 0 ? null : OutdatedServers.Of(name, ManifestDifference.Parse(found.Output, manifest))?.Sentence;
     }
 
     private async Task<EtcdHostFacts[]> EtcdHostsAsync(CancellationToken cancel)

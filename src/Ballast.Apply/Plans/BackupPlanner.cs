@@ -39,6 +39,8 @@ internal sealed class BackupPlanner(Survey survey)
 
     public IEnumerable<string> Warnings()
     {
+        if (survey is { Run: not null, Backups: { } asked } && Wanted!.Settings != asked.Settings)
+            yield return $"backups{(survey.NamesBackups ? ".changeLog" : "")} stays as it is, although the file does not say so: to change it, set it there";
         var wanted = BackupKeyRing.KeysIn(Wanted?.Key);
         if (KeyFiles.Any() && !KeyFiles.SelectMany(BackupKeyRing.KeysIn).Intersect(wanted).Any())
             yield return $"the backups' key is {(Wanted is null ? "deleted" : "replaced")} on the hosts: older backups need your copy";

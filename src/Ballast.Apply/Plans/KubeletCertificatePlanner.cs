@@ -1,3 +1,4 @@
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Setup;
 using Ballast.Apply.Facts;
 
@@ -48,8 +49,7 @@ internal sealed class KubeletCertificatePlanner(Survey survey, Roster roster)
             ? [new("", StepAction.VerifyKubelets, "Wait until every kubelet's certificate can be verified")]
             : [];
 
-    private static bool NeedsUpgrade(SurveyedHost host) =>
-        !host.IsInstalled || host.Facts!.Changes.Any(change => change.StartsWith("program ", StringComparison.Ordinal));
+    private static bool NeedsUpgrade(SurveyedHost host) => !host.IsInstalled || host.Facts!.Has(ChangeKind.Program);
 
     private static bool MayChangeCertificate(PlanStep step) =>
         step.Action

@@ -16,6 +16,9 @@ public sealed record Plan(
     /// <summary>What will be down, a sentence each. That needs a confirmation.</summary>
     public IReadOnlyList<string> Outages { get; init; } = [];
 
+    /// <summary>Those of <see cref="Skipped"/> that are about add-ons.</summary>
+    internal IReadOnlyList<string> SkippedAddOns { get; init; } = [];
+
     /// <summary>What every control plane is to have; null for no backups.</summary>
     internal BackupSetup? Backups { get; init; }
 
@@ -102,4 +105,8 @@ public enum StepAction
     EncryptSecrets,
     RecordNodeAddresses,
     VerifyKubelets,
+
+    /// <summary>Writes what a host has lost, and restarts nothing.</summary>
+    Repair,
+    CleanUp,
 }

@@ -1,7 +1,7 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.Hosts;
 using Ballast.Apply.Facts;
-using Ballast.ComponentBase.Flags;
 
 namespace Ballast.Apply.Plans;
 
@@ -37,10 +37,26 @@ internal sealed class Planner
 
     private IEnumerable<SurveyedHost> Reached => _survey.Hosts.Where(h => h.Facts is not null);
 
-    private IEnumerable<SurveyedHost> Running => Reached.Except(_joining).Where(h => !h.Facts!.IsStopped);
+    private IEnumerable<SurveyedHost> Joined => Reached.Except(_joining);
+
+    private IEnumerable<SurveyedHost> Running => Joined.Where(h => !h.Facts!.IsStopped);
 
     public static Plan For(Survey survey) =>
         survey.Maintenance is null ? new Planner(survey).Make() : new MaintenancePlanner(survey).Make();
+
+    /// <summary>Null unless the cluster does not answer, and hosts lack files that can be written without it.</summary>
+    public static Plan? OfRepairs(Survey survey)
+    {
+        var hosts = survey.Hosts.Where(host => host.Facts?.Needing(Remedy.Repair) is [_, ..]).ToList();
+        return survey.ClusterError is null || hosts is [] || new HistoryChecks(survey).Problems().Any()
+            ? null
+            : new(
+                [.. hosts.Installs(survey.Version), .. hosts.Repairs()],
+                [],
+                ["the cluster does not answer: the rest is planned after these repairs"],
+                []
+            );
+    }
 
     /// <summary>
     /// Dead members go first, because etcd admits none while one is missing. Live hosts go only when their successors have joined. Control
@@ -54,19 +70,25 @@ internal sealed class Planner
         var addOns = new AddOnPlanner(_survey);
         var bgp = new BgpPlanner(_survey, [.. Running]);
         var kubelets = new KubeletCertificatePlanner(_survey, _roster);
+        var history = new HistoryChecks(_survey);
+        _problems.AddRange(history.Problems());
         _problems.AddRange(new HostChecks(_survey, _roster).Problems());
         _problems.AddRange(etcd.Problems());
         _problems.AddRange(_endpoint.Problems());
         _problems.AddRange(monitoring.Problems());
         _problems.AddRange(kubelets.Problems(Running));
         _warnings.AddRange(Reached.SelectMany(h => h.Facts!.Warnings.Select(warning => $"{h.Name}: {warning}")));
+        _warnings.AddRange(Joined.Sentences(ChangeKind.Kept));
         _warnings.AddRange(_survey.Cluster?.Warnings ?? []);
+        _warnings.AddRange(_survey.Cluster?.Staying ?? []);
+        _warnings.AddRange(history.Warnings());
         _warnings.AddRange(_endpoint.Warnings());
         _warnings.AddRange(bgp.Warnings());
         _warnings.AddRange(backups.Warnings());
         _warnings.AddRange(monitoring.Warnings());
         _warnings.AddRange(addOns.Warnings());
-        Install();
+        _steps.AddRange(Reached.Installs(_survey.Version));
+        _steps.AddRange(Joined.Repairs());
         _steps.AddRange(monitoring.Installs());
         ForgetReplaced();
         Remove(_roster.Unlisted.Where(k => !k.IsAlive));
@@ -88,8 +110,7 @@ internal sealed class Planner
         _steps.AddRange(addOns.Images());
         Label();
         Remove(_roster.Unlisted.Where(k => k.IsAlive));
-        Upgrade(ClusterFileRole.Worker, StepAction.UpgradeWorker);
-        ConfigureKubelets(ClusterFileRole.Worker);
+        ChangeWorkersAndCleanUp();
         _steps.AddRange(backups.Steps());
         _steps.AddRange(monitoring.Steps());
         EncryptSecrets();
@@ -102,27 +123,13 @@ internal sealed class Planner
         CheckRotation();
         return new(_problems.Count > 0 ? [] : _steps, _problems, _warnings, [.. Skipped(), .. _kept, .. addOns.Skipped(areHostsChanging)])
         {
+            SkippedAddOns = [.. addOns.Skipped(areHostsChanging)],
             Backups = backups.Wanted,
             Monitoring = monitoring.Wanted,
         };
     }
 
     private void Add(SurveyedHost host, StepAction action, string description) => _steps.Add(new(host.Name, action, description));
-
-    private void Install()
-    {
-        foreach (var host in Reached)
-        {
-            string[] missing =
-            [
-                .. host.IsInstalled ? [] : (string[])[$"ballast {_survey.Version}"],
-                .. host.Facts!.MissingPackages,
-                .. host.Facts.StaleFiles,
-            ];
-            if (missing.Length > 0)
-                Add(host, StepAction.Install, $"Install {string.Join(", ", missing)}");
-        }
-    }
 
     private void ForgetReplaced()
     {
@@ -296,17 +303,33 @@ internal sealed class Planner
     private void FinishVersionChange()
     {
         var planes = Running.Where(h => h.Role == ClusterFileRole.ControlPlane).ToList();
-        var changing = planes.FindAll(h => h.Facts!.Changes.Any(c => c.Contains(EmulatedVersionFlag.Name, StringComparison.Ordinal)));
+        var changing = planes.FindAll(h => h.Facts!.Has(ChangeKind.KubernetesVersion));
         foreach (var host in changing.SkipLast(_joining.Any(h => h.Role == ClusterFileRole.ControlPlane) ? 0 : 1))
             Add(host, StepAction.UpgradeControlPlane, "Finish the change of the version of Kubernetes");
+    }
+
+    /// <summary>No worker gets ahead of a control plane that cannot be upgraded.</summary>
+    private void ChangeWorkersAndCleanUp()
+    {
+        if (Running.FirstOrDefault(h => h.Role == ClusterFileRole.ControlPlane && StaysBehind(h.Facts!)) is { } behind)
+        {
+            _kept.Add($"no worker is changed until {behind.Name} runs this build");
+            return;
+        }
+        Upgrade(ClusterFileRole.Worker, StepAction.UpgradeWorker);
+        ConfigureKubelets(ClusterFileRole.Worker);
+        _steps.AddRange(Running.Steps(Remedy.CleanUp, StepAction.CleanUp, "Clean up"));
+
+        bool StaysBehind(HostFacts facts) =>
+            facts.Has(ChangeKind.Blocked) && !facts.Has(ChangeKind.Program) && facts.Build != _survey.Version;
     }
 
     private void Upgrade(ClusterFileRole role, StepAction action)
     {
         foreach (var host in Running.Where(h => h.Role == role && _survey.Cluster is not null))
         {
-            if (host.Facts!.Changes.Count > 0)
-                Add(host, action, $"Upgrade: {string.Join("; ", host.Facts.Changes)}");
+            if (host.Facts!.Needing(Remedy.Upgrade) is [_, ..] changes)
+                Add(host, action, $"Upgrade: {HostSteps.InWords(changes)}");
             else if (_roster.Of(host)?.Node?.IsUpgrading == true)
                 Add(host, action, "Finish its upgrade");
         }
@@ -317,9 +340,11 @@ internal sealed class Planner
     {
         foreach (var role in roles.Where(_configured.Add))
         {
-            var differing = Running.Where(h => h.Role == role && h.Facts!.KubeletChanges.Count > 0).ToList();
-            foreach (var host in differing)
-                Add(host, StepAction.ConfigureKubelet, $"Restart the kubelet: {string.Join(", ", host.Facts!.KubeletChanges)}");
+            var differing = Running
+                .Where(h => h.Role == role)
+                .Steps(Remedy.RestartKubelet, StepAction.ConfigureKubelet, "Restart the kubelet")
+                .ToList();
+            _steps.AddRange(differing);
             foreach (var host in _joining.Where(h => h.Role == role && role == ClusterFileRole.ControlPlane && differing.Count > 0))
                 Add(host, StepAction.ConfigureKubelet, "Give the kubelet the file's settings");
         }
@@ -342,7 +367,7 @@ internal sealed class Planner
     /// <summary>It needs every control plane to run this build, and backups that work.</summary>
     private void EncryptSecrets()
     {
-        if (_survey is { EncryptSecrets: false, Cluster.AreSecretsEncrypted: true })
+        if (_survey is { Cluster.AreSecretsEncrypted: true } and ({ EncryptSecrets: false } or { EncryptSecrets: null, Run: not null }))
             _warnings.Add("Secrets stay encrypted: encryptSecrets cannot be turned off");
         if (_survey is not { EncryptSecrets: true, Cluster.AreSecretsEncrypted: false })
             return;
@@ -355,7 +380,14 @@ internal sealed class Planner
     private void CheckQuorum()
     {
         var moving = _steps.Where(s => s.Action is StepAction.AddEtcdMember or StepAction.RemoveEtcdMember).Select(s => s.Host);
-        var ill = _roster.IllMembers.Where(k => !(k.Member!.IsLearner && moving.Contains(k.Name))).Select(k => k.Name).ToList();
+        var returning = Running
+            .Where(h => h.Facts!.Changes.Any(c => c is { Kind: ChangeKind.Missing, Component: "etcd" }))
+            .Select(h => h.Name);
+        var ill = _roster
+            .IllMembers.Where(k => !(k.Member!.IsLearner && moving.Contains(k.Name)))
+            .Select(k => k.Name)
+            .Except(returning)
+            .ToList();
         if (ill.Count > 0 && Has([.. MemberJoins, StepAction.UpgradeControlPlane, StepAction.UpgradeEtcd]))
             _problems.Add(
                 $"no etcd member can join or restart while that of {string.Join(" and ", ill)} is not healthy: repair it, or take its host "
@@ -391,8 +423,8 @@ internal sealed class Planner
     private IEnumerable<string> Skipped() =>
         [
             .. _survey.Hosts.Where(h => h.IsDown && _roster.Of(h) is not null).Select(h => $"{h.Name} is left as it is: {h.Error}"),
-            .. Reached
-                .Except(_joining)
+            .. (_survey.Cluster is null ? Reached : Joined).Sentences(ChangeKind.Blocked),
+            .. Joined
                 .Where(h => h.Facts!.IsStopped)
                 .Select(h => $"{h.Name} is left as it is: its kubelet does not run; see on it: systemctl status kubelet"),
         ];

@@ -57,6 +57,7 @@ internal sealed class FinalCheck(Inputs inputs, Fleet fleet, Plan plan, IApplyPr
         return new(inputs.File.Cluster.Server, found, backups, health.MayFail, health.Summary, problems)
         {
             Ingress = ingress,
+            Matches = plan.Skipped.Count == 0,
             Kubeconfig = Encoding.UTF8.GetString(kubeconfig),
         };
     }

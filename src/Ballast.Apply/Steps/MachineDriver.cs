@@ -1,5 +1,6 @@
 using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Tokens;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
@@ -43,7 +44,9 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
             StepAction.Restore => each(step => new RestoreStep(inputs, fleet, survey, _etcd, progress, time).RunAsync(step.Host, cancel)),
             StepAction.JoinControlPlane or StepAction.JoinWitness or StepAction.JoinWorker => JoinAsync(action, each, cancel),
             StepAction.UpgradeControlPlane or StepAction.UpgradeEtcd or StepAction.UpgradeWorker => each(s => UpgradeAsync(s.Host, cancel)),
-            StepAction.ConfigureKubelet => each(step => ConfigureKubeletAsync(step.Host, cancel)),
+            StepAction.ConfigureKubelet => each(step => ChangeAsync(step.Host, Remedy.RestartKubelet, cancel)),
+            StepAction.Repair => each(step => ChangeAsync(step.Host, Remedy.Repair, cancel)),
+            StepAction.CleanUp => each(step => ChangeAsync(step.Host, Remedy.CleanUp, cancel)),
             StepAction.MaintainControlPlane or StepAction.MaintainWorker => each(step => Maintenance!.RunAsync(step.Maintenance!, cancel)),
             StepAction.EncryptSecrets => each(_ => EncryptSecretsAsync(cancel)),
             StepAction.AbortMaintenance => each(_ => Maintenance!.AbortAsync(cancel)),
@@ -74,8 +77,14 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
     {
         var (host, facts) = (fleet[name], survey.Hosts.First(h => h.Name == name).Facts!);
         await host.Installation.CommitAsync(cancel);
-        foreach (var file in inputs.Files[host.Entry].Where(file => facts.StaleFiles.Contains(file.Path)))
-            await host.Machine.WriteAsync(file.Path, file.Text, file.Mode, cancel);
+        if (facts.StaleFiles.Count > 0)
+            await host.Machine.AskAsync(
+                new CopyFiles([.. inputs.Files[host.Entry].Where(file => facts.StaleFiles.Contains(file.Path))]),
+                cancel
+            );
+        // First, or those among the archives would come with Ballast's, and their services would not start.
+        if (facts.MissingExtraPackages.Count > 0)
+            await host.Installation.AddPackagesAsync(["--start-services", .. facts.MissingExtraPackages], inputs.Options.Archives, cancel);
         if (facts.MissingPackages.Count > 0)
             await host.Installation.AddPackagesAsync(facts.MissingPackages, inputs.Options.Archives, cancel);
     }
@@ -108,25 +117,15 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
         HostSetup SetupOf(string name) => HostSetup.Join(_file, fleet[name].Entry with { Name = name }, ticket);
     }
 
-    /// <summary>Each control plane is given the file's configuration, so it does not matter which of them stores it.</summary>
-    private Task UpgradeAsync(string name, CancellationToken cancel) =>
-        fleet[name].Entry.Role switch
-        {
-            ClusterFileRole.ControlPlane => fleet[name]
-                .Machine.RunWithAsync(["upgrade", "apply", "--yes", "--root-dir=/"], _file.Cluster.Render(), cancel),
-            ClusterFileRole.Etcd => fleet[name]
-                .Machine.AskAsync(new UpgradeEtcdHost(ClusterDocuments.Of(_file.ClusterOfEtcdHosts)), cancel),
-            _ => UpgradeNodeAsync(name, cancel),
-        };
-
-    private async Task UpgradeNodeAsync(string name, CancellationToken cancel)
+    private async Task UpgradeAsync(string name, CancellationToken cancel)
     {
-        await ControlPlane.AskAsync(new AwaitReplicas(name), cancel);
-        await fleet[name].Machine.RunAsync(["upgrade", "node"], cancel);
+        if (fleet[name].Entry.Role == ClusterFileRole.Worker)
+            await ControlPlane.AskAsync(new AwaitReplicas(name), cancel);
+        await ChangeAsync(name, Remedy.Upgrade, cancel);
     }
 
-    private async Task ConfigureKubeletAsync(string name, CancellationToken cancel) =>
-        await this[name].AskAsync(new ConfigureKubelet(HostEntry.Of(_file, fleet[name].Entry), ClusterDocuments.Of(_file.Cluster)), cancel);
+    private Task<bool> ChangeAsync(string name, Remedy remedy, CancellationToken cancel) =>
+        this[name].AskAsync(new ChangeHost(HostDocuments.Of(_file, fleet[name].Entry, name, survey.Cluster), remedy), cancel);
 
     private static async Task SetUpAsync(Machine machine, Unfinished work, HostSetup setup, CancellationToken cancel)
     {

@@ -71,7 +71,12 @@ internal sealed class PlanRunner(
             )),
             StepAction.Monitoring => AskEachAsync(host => new ConfigureMonitor(host.Address, plan.Monitoring)),
             StepAction.RemoveMonitoring => AskEachAsync(host => new ConfigureMonitor(host.Address, null)),
-            StepAction.Install or StepAction.JoinWorker => ProvisionAsync(options.Parallel, goesOn: true),
+            StepAction.Install or StepAction.JoinWorker or StepAction.CleanUp => ProvisionAsync(options.Parallel, goesOn: true),
+            // All at once: a member that comes back may need the others for its quorum.
+            StepAction.Repair => ProvisionAsync(
+                Math.Max(options.Parallel, survey.Hosts.Count(host => host.Role != ClusterFileRole.Worker)),
+                goesOn: true
+            ),
             StepAction.InstallMonitoring => ProvisionAsync(options.Parallel),
             StepAction.UpgradeWorker or StepAction.MaintainWorker => ProvisionAsync(options.MaxUnavailable),
             _ => ProvisionAsync(1),

@@ -42,7 +42,7 @@ internal sealed record SupportItem(string Name, string Script)
         Commands("network.txt", "ip address", "ip route", "ip -6 route", "ss -ltun", "cat etc/resolv.conf"),
         File("config/kubelet.yaml", "var/lib/kubelet/config.yaml"),
         File("config/kubeadm-flags.env", "var/lib/kubelet/kubeadm-flags.env"),
-        File("config/kube-proxy.yaml", "etc/kubernetes/ballast/kube-proxy.yaml"),
+        new("config/kube-proxy.yaml", $"ls -t etc/kubernetes/ballast/{HostPaths.ProxyConfigs} 2>/dev/null | head -n 1 | xargs -r cat"),
         File("config/admission.yaml", "etc/kubernetes/admission/config.yaml"),
         .. StaticPods.Select(pod => File($"manifests/{pod}.yaml", $"etc/kubernetes/manifests/{pod}.yaml")),
         Report("certificates.txt", "certs check-expiration", "var/lib/kubelet/config.yaml"),

@@ -92,6 +92,14 @@ public static class AtomicFile
         FolderSync.After(path);
     }
 
+    /// <summary>With its folder, unless that holds anything else.</summary>
+    public static void DeleteWithFolder(string path)
+    {
+        Delete(path);
+        if (new FileInfo(path).Directory is { Exists: true, LinkTarget: null } folder && !folder.EnumerateFileSystemInfos().Any())
+            folder.Delete();
+    }
+
     /// <summary>Creates a folder that only its owner may enter, if it is not there yet.</summary>
     public static void Folder(string path)
     {

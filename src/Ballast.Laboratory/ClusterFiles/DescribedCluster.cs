@@ -3,6 +3,7 @@ using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Phases;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.ComponentBase.Linux;
 using Ballast.Etcd;
 using Ballast.Laboratory.Clusters;
@@ -26,6 +27,8 @@ public sealed class DescribedCluster
             _omissions.Add("ssh, since the hosts are on this machine");
         if (NamesHosts && file.Given.Contains("controlPlaneEndpoint") && file.Laboratory.LoadBalancer != "external")
             _omissions.Add($"the endpoint {file.Cluster.ControlPlaneEndpoint}: load balancers of up stand in for it");
+        if (file.Packages.Count > 0)
+            _omissions.Add("packages, since the hosts share this machine's");
         if (file.Ingress?.Address is { } address)
             _omissions.Add($"the ingress's address {address}: it gets one of this cluster's pool");
         var settings = new[] { HostRole.ControlPlane, HostRole.Worker }
@@ -117,14 +120,23 @@ public sealed class DescribedCluster
     }
 
     /// <summary>The registries' settings, the BGP passwords and the patches, before a host starts.</summary>
-    internal void WriteFiles(ClusterHost host, HostPaths paths)
+    internal void WriteFiles(ClusterHost host, HostPaths paths, ISteps steps)
     {
         if (host.Role == HostRole.LoadBalancer)
             return;
         var passwords = File.BgpPasswords.Select(password => password.Copy);
-        foreach (var file in host.IsNode ? RegistrySettings.FilesOf(File.Registries, paths.Root).Concat(passwords) : [])
-            AtomicFile.Write(Path.Join(paths.Root, file.Path), file.Text, file.Mode);
-        File.SettingsOf(EntryOf(host)).Patches?.KeepOn(paths);
+        List<HostFile> files = host.IsNode ? [.. RegistrySettings.FilesOf(File.Registries, paths.Root)] : [];
+        var copies = new CopiedFiles(paths);
+        copies.Write(files);
+        foreach (var unused in copies.Except(files.Select(file => file.Path)))
+            copies.Remove(unused);
+        // Not among the copies, because BGP outlasts its key in the file.
+        foreach (var password in host.IsNode ? passwords : [])
+            AtomicFile.Write(Path.Join(paths.Root, password.Path), password.Text, password.Mode);
+        var patches = File.SettingsOf(EntryOf(host)).Patches;
+        if (Path.Exists(paths.KubeletFlags) && patches?.AreKeptOn(paths) == false)
+            steps.Warn($"not applied: the changed patches of {host.Name}; ballast upgrade apply rolls out those of manifests");
+        patches?.KeepOn(paths);
     }
 
     /// <summary>Its entry in the file; for a host that the file only counts, one that gets the defaults of its role.</summary>

@@ -100,10 +100,7 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
     }
 
     private Task ConfigureKubeletAsync(ClusterHost host, CancellationToken cancel) =>
-        new KubeletChange(directory.Paths(host), Wanted ?? directory.Load().Configuration, settings: null, program, steps, time)
-        {
-            Kubeconfig = Kubeconfig,
-        }.RunAsync(cancel);
+        KubeletChange.To(Wanted ?? directory.Load().Configuration, directory.HostOf(host), program, Kubeconfig, time).RunAsync(cancel);
 
     private async Task EncryptSecretsAsync(CancellationToken cancel)
     {

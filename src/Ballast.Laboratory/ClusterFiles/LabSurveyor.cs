@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Ballast.Admin;
 using Ballast.Admin.ApiEndpoints;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Upgrades;
 using Ballast.Apply;
 using Ballast.Apply.Agent;
@@ -47,6 +48,7 @@ internal sealed class LabSurveyor(
             Cluster = cluster with
             {
                 Hosts = [.. cluster.Hosts.SelectMany(Own)],
+                Staying = [],
                 Backups = ManagesBackups ? cluster.Backups : null,
                 ExternalEtcd =
                     spec.Topology == Topology.External
@@ -74,7 +76,7 @@ internal sealed class LabSurveyor(
             Etcd = EtcdFacts.On(paths),
             Unfinished = isJoining ? Unfinished.Join : Unfinished.Nothing,
             Backups = ManagesBackups ? InspectHost.BackupsOf(paths) : null,
-            KubeletChanges = host.IsNode && !isJoining ? ChangesOfProfile(host) : [],
+            Changes = host.IsNode && !isJoining ? ChangesOfProfile(host) : [],
         };
         return new(host.Name, host.Address, host.FileRole, isJoining && !File.Exists(paths.KubeletConfig) ? new() : facts)
         {
@@ -86,12 +88,12 @@ internal sealed class LabSurveyor(
     }
 
     /// <summary>The kubelets of <c>up</c> keep their settings, unless the profile is turned on or off.</summary>
-    private IReadOnlyList<string> ChangesOfProfile(ClusterHost host)
+    private IReadOnlyList<HostChange> ChangesOfProfile(ClusterHost host)
     {
         if (spec.FromFile is null || !directory.Processes(host).List().Any(process => process is { Component: "kubelet", Paused: false }))
             return [];
-        var changes = new KubeletChange(directory.Paths(host), Wanted, settings: null, program, steps, time).Plan();
-        return Wanted.HasCisProfile || changes.Contains("serverTLSBootstrap") ? changes : [];
+        var changes = KubeletChange.To(Wanted, directory.HostOf(host), program, kubeconfig: null, time).Plan();
+        return Wanted.HasCisProfile || changes.Any(change => change.Subject == "serverTLSBootstrap") ? changes : [];
     }
 
     /// <summary>Only where a file can have changed the endpoint or BGP. A host that cannot be asked stays as it is.</summary>

@@ -6,8 +6,8 @@ using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Prerequisites;
-using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.Client;
 using Ballast.ComponentBase.Linux;
 using Ballast.Laboratory.Network;
@@ -64,7 +64,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             cancel
         );
         foreach (var host in spec.Hosts)
-            options.Described?.WriteFiles(host, directory.Paths(host));
+            options.Described?.WriteFiles(host, directory.Paths(host), steps);
         using var hosts = PhasesOf(spec.Settled);
         await steps.RunAsync("Write certificates, kubeconfigs and manifests", token => WriteFilesAsync(spec.Settled, hosts, token), cancel);
         await steps.RunAsync("Start the hosts", token => StartHostsAsync(spec.Settled, hosts, token), cancel);
@@ -353,13 +353,15 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
     private void MendPrograms(ClusterSpec spec, ClusterHost host)
     {
         var self = directory.HostOf(host);
-        foreach (var (component, file) in HostRollout.Components.Select(c => (c, self.Paths.Manifest(c))).Where(m => File.Exists(m.Item2)))
+        foreach (var (component, file) in HostRenderer.Components.Select(c => (c, self.Paths.Manifest(c))).Where(m => File.Exists(m.Item2)))
         {
             var current = File.ReadAllText(file);
             if (ManifestDifference.ProgramOf(ManifestDifference.Parse(current)) is { } named && !File.Exists(named))
                 AtomicFile.Write(
                     file,
-                    new UpgradedManifests(self, spec.Configuration, program, spec.EtcdUrls, time).Of(component, current),
+                    new StaticPodRenderer(HostSpec.Read(spec.Configuration, self, program) with { EtcdUrls = spec.EtcdUrls }).Manifest(
+                        component
+                    ),
                     AtomicFile.Secret
                 );
         }

@@ -24,6 +24,7 @@ internal sealed class ApplyCommand
         Description = "Check all hosts and show the plan, with the diff of each chart, but change nothing.",
     };
 
+    private readonly Option<bool> _downgrade = new("--downgrade") { Description = "Take the hosts back from a later release to this one." };
     private readonly PruneOption _prune = new(
         "Remove what has left the file: everything, or some of hosts, releases, data, monitoring, endpoint and bgp, with commas. "
             + "Data is claims, volumes, namespaces and CustomResourceDefinitions."
@@ -88,6 +89,7 @@ internal sealed class ApplyCommand
             _file,
             _dryRun,
             _prune,
+            _downgrade,
             _parallel,
             _maxUnavailable,
             _packages,
@@ -192,6 +194,7 @@ internal sealed class ApplyCommand
         {
             DryRun = result.GetValue(_dryRun),
             Prune = _prune.Of(result),
+            Downgrade = result.GetValue(_downgrade),
             Parallel = result.GetValue(_parallel),
             MaxUnavailable = result.GetValue(_maxUnavailable),
             Packages = result.GetValue(_packages) ?? [],

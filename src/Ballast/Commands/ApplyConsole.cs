@@ -26,7 +26,11 @@ internal sealed class ApplyConsole(TextWriter plans, TimeProvider time) : IApply
             Console.Error.WriteLine($"✗ {problem}");
         if (plan.Problems.Count > 0)
             return;
-        plans.WriteLine(plan.Steps.Count == 0 ? "\nNothing to change." : "\nThe plan:");
+        plans.WriteLine(
+            plan.Steps.Count > 0 ? "\nThe plan:"
+            : plan.Skipped.Count > 0 ? "\nNothing can be changed now."
+            : "\nNothing to change."
+        );
         var width = plan.Steps.Select(step => step.Host.Length).DefaultIfEmpty().Max();
         foreach (var step in plan.Steps)
         {
@@ -73,7 +77,7 @@ internal sealed class ApplyConsole(TextWriter plans, TimeProvider time) : IApply
         Console.WriteLine(
             $"""
 
-            The cluster "{done.Name}" {(done.Plan.Skipped.Count == 0 ? "matches" : "does not wholly match")} {path}.
+            The cluster "{done.Name}" {(cluster.Matches ? "matches" : "does not wholly match")} {path}.
               endpoint     {cluster.Endpoint}: {cluster.EndpointCheck}
               backups      {Describe(cluster.Backups)}
               kubeconfig   {kubeconfig}{IngressLine(cluster.Ingress)}

@@ -29,7 +29,7 @@ internal sealed partial class ComponentChecks : IComponentChecks
     public async Task<IReadOnlyList<string>> ProblemsAsync(ClusterFile file)
     {
         var (host, problems) = (new Host("host", IPAddress.Loopback, new("/nonexistent")), new List<string>());
-        var pods = new HostFiles(file.Cluster, host, TimeProvider.System).ControlPlanePods(["https://localhost:2379"]);
+        var pods = new HostFiles(file.Cluster, host, TimeProvider.System).Pods.ControlPlane(["https://localhost:2379"]);
         // A patch may swap in another program.
         foreach (var pod in pods.Where(pod => pod.KeepsCommandWith(file.ControlPlanePatches)))
             problems.AddRange(await ProblemsAsync(pod.Component, [.. pod.Command.Skip(1)]));

@@ -20,10 +20,15 @@ internal static class InstallPackagesCommand
         var archives = ArchivesOption();
         command.Arguments.Add(packages);
         command.Options.Add(archives);
+        var starts = new Option<bool>("--start-services") { Description = "Let their services start, as the distribution has it." };
+        command.Options.Add(starts);
         command.OnRun(
             async (result, cancel) =>
             {
-                await new MachinePackages(Console.Error.WriteLine, result.GetValue(archives)).EnsureAsync(
+                await new MachinePackages(Console.Error.WriteLine, result.GetValue(archives))
+                {
+                    StartsServices = result.GetValue(starts),
+                }.EnsureAsync(
                     result.GetValue(packages) is [_, ..] named ? named : [.. MachinePackages.ForEtcd, .. MachinePackages.ForContainers],
                     cancel
                 );

@@ -4,7 +4,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases.Preflight;
-using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup.Rendering;
 
 namespace Ballast.Admin.Tests.Adoption;
 
@@ -68,14 +68,14 @@ public sealed class AdoptionPlannerTests : IDisposable
             KubeadmFolder.Write(file.Path, file.Text);
 
         var cluster = ClusterConfiguration.Parse(record.Cluster, "the record");
-        var upgraded = new UpgradedManifests(HostIdentity.Read(_host.Paths), cluster, "/usr/bin/ballast", null, TimeProvider.System);
+        var upgraded = new StaticPodRenderer(HostSpec.Read(cluster, HostIdentity.Read(_host.Paths), "/usr/bin/ballast"));
 
         Assert.Equal($"{_host.Paths.Root}/data/etcd", _host.Paths.EtcdData);
         Assert.Equal(["/srv/audit/policy.yaml"], FlagsOf(record, ApiServer)["audit-policy-file"]);
         Assert.Equal(new(ApiServer, "HTTPS_PROXY", "proxy"), Assert.Single(cluster.Variables));
         foreach (var (path, text) in record.Manifests)
         {
-            var next = upgraded.Of(Path.GetFileNameWithoutExtension(path), text);
+            var next = upgraded.Manifest(Path.GetFileNameWithoutExtension(path));
             Assert.Equal(
                 ManifestDifference.CommandOf(ManifestDifference.Parse(text)),
                 ManifestDifference.CommandOf(ManifestDifference.Parse(next))

@@ -58,7 +58,7 @@ public sealed class ExternalEtcdTests : IDisposable
         var cluster = ClusterConfiguration.Parse(External, "test");
         var paths = new HostPaths(_folder.Path);
         var files = new HostFiles(cluster, new("cp1", IPAddress.Parse("10.0.0.11"), paths), TimeProvider.System);
-        var apiServer = files.ControlPlanePods(cluster.ExternalEtcd!.Endpoints)[0];
+        var apiServer = files.Pods.ControlPlane(cluster.ExternalEtcd!.Endpoints)[0];
         Assert.Contains("--etcd-servers=https://10.0.0.51:2379,https://10.0.0.52:2379", apiServer.Command);
         Assert.Contains($"--etcd-keyfile={_folder.Path}/etc/ssl/etcd/client.key", apiServer.Command);
         Assert.Contains(("external-etcd.key", $"{_folder.Path}/etc/ssl/etcd/client.key"), files.Shared);

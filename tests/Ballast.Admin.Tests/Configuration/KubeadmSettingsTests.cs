@@ -5,8 +5,8 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.Kubeconfigs;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases;
-using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Setup.Rendering;
 using Ballast.Admin.Upgrades;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ComponentBase;
@@ -243,17 +243,16 @@ public sealed class KubeadmSettingsTests : IDisposable
 
     private void AssertNoUpgradeChanges(InitConfiguration init)
     {
-        var upgrade = new UpgradedManifests(
-            Host,
-            ClusterConfiguration.Parse((init.Cluster with { KubernetesVersion = KubernetesVersion.Latest }).Render(), "stored"),
-            "/new",
-            null,
-            TimeProvider.System
+        var upgrade = new StaticPodRenderer(
+            HostSpec.Read(
+                ClusterConfiguration.Parse((init.Cluster with { KubernetesVersion = KubernetesVersion.Latest }).Render(), "stored"),
+                Host,
+                "/new"
+            )
         );
         foreach (var component in ClusterConfiguration.Components)
         {
-            var current = File.ReadAllText(Host.Paths.Manifest(component));
-            var (before, after) = (Pod(component), ManifestDifference.Parse(upgrade.Of(component, current)));
+            var (before, after) = (Pod(component), ManifestDifference.Parse(upgrade.Manifest(component)));
             after.Spec.Containers[0].Command = [.. ManifestDifference.CommandOf(after)];
             Assert.Equal(k8s.KubernetesJson.Serialize(before), k8s.KubernetesJson.Serialize(after));
         }

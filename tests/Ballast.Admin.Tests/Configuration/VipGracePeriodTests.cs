@@ -34,7 +34,7 @@ public sealed class VipGracePeriodTests
         var (cluster, host) = (File(period), new Host("cp1", IPAddress.Parse("192.0.2.1"), new("/nonexistent")));
 
         Assert.All(
-            [HostProxy.Pod(cluster, host), new HostFiles(cluster, host, TimeProvider.System).LoadBalancerPod([], isControlPlane: true)],
+            [HostProxy.Pod(cluster, host), new HostFiles(cluster, host, TimeProvider.System).Pods.LoadBalancer([], isControlPlane: true)],
             pod => Assert.Equal(flag, pod.Command.SingleOrDefault(word => word.Contains("grace", StringComparison.Ordinal)))
         );
     }

@@ -27,7 +27,7 @@ public sealed class KubernetesVersionTests
         var stored = ClusterConfiguration.Parse($"apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n{line}", "stored");
         var host = new Host("cp", IPAddress.Loopback, new HostPaths("/nonexistent"));
 
-        var pods = new HostFiles(stored, host, TimeProvider.System).ControlPlanePods(["https://127.0.0.1:2379"]);
+        var pods = new HostFiles(stored, host, TimeProvider.System).Pods.ControlPlane(["https://127.0.0.1:2379"]);
 
         Assert.All(pods, pod => Assert.Equal(minor, ManifestVersion.MinorOf(ManifestDifference.Parse(pod.Render()))));
         Assert.All(pods, pod => Assert.Equal(minor > 36, pod.Render().Contains("emulated-version", StringComparison.Ordinal)));

@@ -1,3 +1,4 @@
+using Ballast.Admin.Hosts;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
 
@@ -29,8 +30,8 @@ public sealed class KubeletCertificatePlanTests
 
         static Survey Changing(Survey survey) =>
             survey
-                .Facts("cp1", f => f with { Changes = ["flags"], KubeletChanges = ["x"] })
-                .Facts("w1", f => f with { KubeletChanges = ["x"] });
+                .Facts("cp1", f => f with { Changes = [new(ChangeKind.Setting, "flags"), new(ChangeKind.KubeletSetting, "x")] })
+                .Facts("w1", f => f with { Changes = [.. f.Changes, new(ChangeKind.KubeletSetting, "x")] });
     }
 
     [Fact]
@@ -57,8 +58,8 @@ public sealed class KubeletCertificatePlanTests
     public void The_flag_alone_may_come_with_an_upgrade_in_which_the_control_planes_go_first()
     {
         var upgrade = (Wanted with { Configuration = new() { ApiServerArguments = [new("kubelet-certificate-authority", "/ca.crt")] } })
-            .Facts("cp1", f => f with { Changes = ["program 0.10.0 → 0.11.0"], KubeletChanges = ["x"] })
-            .Facts("w1", f => f with { KubeletChanges = ["x"] });
+            .Facts("cp1", f => f with { Changes = [new(ChangeKind.Program, "program"), new(ChangeKind.KubeletSetting, "x")] })
+            .Facts("w1", f => f with { Changes = [.. f.Changes, new(ChangeKind.KubeletSetting, "x")] });
 
         Assert.Empty(upgrade.Plan.Problems);
         Assert.Equal("UpgradeControlPlane cp1; ConfigureKubelet cp1 w1; VerifyKubelets", upgrade.Steps);

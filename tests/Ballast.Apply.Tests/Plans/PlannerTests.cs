@@ -1,4 +1,5 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
 
@@ -104,10 +105,15 @@ public sealed class PlannerTests
             "UpgradeControlPlane cp1"
         ),
         ["another version of Kubernetes"] = (
-            "cp1 cp2 cp3".Split(' ').Aggregate(Five, (all, name) => all.Facts(name, f => f with { Changes = ["--emulated-version=1.37"] })),
+            "cp1 cp2 cp3"
+                .Split(' ')
+                .Aggregate(Five, (all, name) => all.Facts(name, f => f with { Changes = [new(ChangeKind.KubernetesVersion, "1.37")] })),
             "UpgradeControlPlane cp1 cp2 cp3 cp1 cp2"
         ),
-        ["a kubelet's settings"] = (Five.Facts("w2", f => f with { KubeletChanges = ["maxPods"] }), "ConfigureKubelet w2"),
+        ["a kubelet's settings"] = (
+            Five.Facts("w2", f => f with { Changes = [.. f.Changes, new(ChangeKind.KubeletSetting, "maxPods")] }),
+            "ConfigureKubelet w2"
+        ),
         ["a new label"] = (Five.Host("w1", h => h with { Metadata = Ssd }), "Label w1"),
         ["a label that left the file"] = (Five.InCluster("w1", k => k with { Node = new(true, false, Ssd, Ssd) }), "Label w1"),
         ["a label that somebody else set"] = (Five.InCluster("w1", k => k with { Node = k.Node! with { Metadata = Ssd } }), ""),
@@ -342,6 +348,16 @@ public sealed class PlannerTests
         Assert.Matches("Revoke w2.*JoinWorker w2", deleted.Wiped("w2").Pruned.Steps);
         Survey[] spared = [deleted.Drop("w2"), deleted.Pruned, deleted.Dead("w2").Host("w2", h => h with { Name = h.Address }).Pruned];
         Assert.All(spared, survey => Assert.DoesNotContain(survey.Plan.Steps, step => step.Action == StepAction.Revoke));
+    }
+
+    [Fact]
+    public void A_control_plane_that_cannot_be_compared_is_named_and_no_worker_gets_ahead_of_it()
+    {
+        var survey = Five.Outdated("w1").Facts("cp2", f => f with { Build = "1", Changes = [new(ChangeKind.Blocked, "why")] });
+
+        Assert.Equal("", survey.Steps);
+        Assert.Contains("cp2: why", survey.Plan.Skipped);
+        Assert.Equal("UpgradeWorker w1", survey.Facts("cp2", f => f with { Build = survey.Version }).Steps);
     }
 
     [Fact]

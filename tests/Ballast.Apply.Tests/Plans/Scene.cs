@@ -1,4 +1,5 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
@@ -98,7 +99,9 @@ internal static class Scene
         public Survey Wiped(string name) => survey.Dead(name).Host(name, _ => EmptyHost(name));
 
         public Survey Outdated(string names) =>
-            names.Split(' ').Aggregate(survey, (all, name) => all.Facts(name, facts => facts with { Changes = ["program"] }));
+            names
+                .Split(' ')
+                .Aggregate(survey, (all, name) => all.Facts(name, facts => facts with { Changes = [new(ChangeKind.Program, "program")] }));
     }
 
     private static MemberFacts? Ill(MemberFacts? member) => member is null ? null : member with { IsHealthy = false };

@@ -147,9 +147,9 @@ public sealed class ThreeYearsTests : IAsyncDisposable
     }
 
     /// <summary>The change log may have asked for backups between the two that are kept.</summary>
-private async Task<bool> HasProvenBackupAsync() =>
+    private async Task<bool> HasProvenBackupAsync() =>
         JsonNode.Parse(await BallastAsync("etcd", "snapshot", "list", "-o", "json"))!.AsArray() is [{ } oldest, .., { } newest]
-&& (DateTimeOffset)oldest["time"]! > _clock.Now - 12 * Month
+        && (DateTimeOffset)oldest["time"]! > _clock.Now - 12 * Month
         && (string?)newest["verdict"] == "proven"
         && (DateTimeOffset)newest["time"]! > _clock.Now - 6 * Month;
 

@@ -150,8 +150,8 @@ public sealed class CisBenchmarkTests : IDisposable
         var (cluster, host) = (new ClusterConfiguration { HasCisProfile = true }, new Host("cp", IPAddress.Parse("10.0.0.1"), _paths));
         var files = new HostFiles(cluster, host, TimeProvider.System);
         var commands = files
-            .ControlPlanePods([])
-            .Append(files.EtcdPod([], InitialClusterState.New))
+            .Pods.ControlPlane([])
+            .Append(files.Pods.Etcd([], InitialClusterState.New))
             .Append(HostProxy.Pod(cluster, host))
             .ToDictionary(pod => pod.Component, pod => pod.Command);
         commands["kubelet"] = KubeletDaemon

@@ -62,8 +62,8 @@ public sealed class MachineCheckTests : IDisposable
     public async Task An_upgrade_needs_br_netfilter_and_the_port_that_etcd_does_not_have_yet()
     {
         var (host, cancel) = (new Host("cp1", IPAddress.Parse("127.254.54.9"), new(_root.Path)), TestContext.Current.CancellationToken);
-        var preflight = new UpgradePreflight(new(), "ballast", TimeProvider.System) { Kernel = Kernel("modprobe", exitCode: 1) };
-        var etcd = new HostFiles(new(), host, TimeProvider.System).EtcdPod([], InitialClusterState.New).Render();
+        var preflight = new UpgradePreflight(new(), "ballast") { Kernel = Kernel("modprobe", exitCode: 1) };
+        var etcd = new HostFiles(new(), host, TimeProvider.System).Pods.Etcd([], InitialClusterState.New).Render();
         using var listener = new TcpListener(host.Loopback, 2379);
         listener.Start();
         AtomicFile.Write(host.Paths.Manifest("etcd"), etcd, AtomicFile.Secret);

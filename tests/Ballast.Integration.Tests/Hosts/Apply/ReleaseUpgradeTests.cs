@@ -89,5 +89,6 @@ public sealed class ReleaseUpgradeTests
             Assert.Matches("cp3.* (too old|older than)", result.Output + result.Error);
             Assert.NotEqual(0, result.Code);
         }
+        Assert.Matches("cp3 runs Ballast 0.10.0, which is too old to refuse revoked", await laptop.BallastAsync("status", code: 3));
     }
 }

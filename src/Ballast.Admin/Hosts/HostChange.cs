@@ -1,0 +1,65 @@
+namespace Ballast.Admin.Hosts;
+
+/// <summary>One way in which a host differs from what is rendered for it.</summary>
+/// <param name="Text">For people. Decisions go by <paramref name="Kind"/>.</param>
+/// <param name="Subject">The path, unit, certificate or field that it is about.</param>
+public sealed record HostChange(ChangeKind Kind, string Text, string Subject = "")
+{
+    /// <summary>Empty if it concerns none in particular.</summary>
+    public string Component { get; init; } = "";
+
+    public Remedy Remedy =>
+        Kind switch
+        {
+            ChangeKind.Missing or ChangeKind.Mode or ChangeKind.Disabled or ChangeKind.Certificate => Remedy.Repair,
+            ChangeKind.KubeletSetting => Remedy.RestartKubelet,
+            ChangeKind.Patches or ChangeKind.UnusedFile or ChangeKind.UnusedBuild => Remedy.CleanUp,
+            ChangeKind.Kept or ChangeKind.Blocked => Remedy.None,
+            _ => Remedy.Upgrade,
+        };
+}
+
+public enum ChangeKind
+{
+    Missing,
+    Mode,
+    Disabled,
+
+    /// <summary>It is missing, or has other names.</summary>
+    Certificate,
+    Program,
+    Image,
+    KubernetesVersion,
+    EtcdVersion,
+
+    /// <summary>Any other flag or field of a component.</summary>
+    Setting,
+    KubeletSetting,
+
+    /// <summary>The copy that the host keeps of its patches.</summary>
+    Patches,
+    UnusedFile,
+    UnusedBuild,
+
+    /// <summary>An administrator has chosen otherwise, which is respected.</summary>
+    Kept,
+
+    /// <summary>It is asked for, and cannot be done.</summary>
+    Blocked,
+}
+
+/// <summary>What removes a difference, in the order in which <c>apply</c> does it.</summary>
+public enum Remedy
+{
+    None,
+
+    /// <summary>Nothing restarts.</summary>
+    Repair,
+
+    /// <summary>The node is drained, and components restart.</summary>
+    Upgrade,
+    RestartKubelet,
+
+    /// <summary>Only once the host is healthy, since a rollback needs what this replaces.</summary>
+    CleanUp,
+}

@@ -1,0 +1,115 @@
+using Ballast.Admin;
+using Ballast.Apply.Agent;
+using Ballast.Apply.Facts;
+using Ballast.Apply.Machines;
+using Ballast.Apply.Plans;
+
+namespace Ballast.Apply.Steps;
+
+/// <summary>One run of <c>apply</c>: it plans, acts, and plans again to see what is left.</summary>
+internal sealed class ApplyRun(Inputs inputs, Fleet fleet, IApplyProgress progress, TimeProvider time)
+{
+    /// <summary>A repair can bring an upgrade to light, and that leaves things to clean up.</summary>
+    private const int MostFurtherPlans = 2;
+
+    /// <summary>No dry run has shown a further plan, so it must not add or remove a host, an endpoint or a key.</summary>
+    private static readonly StepAction[] OfFurtherPlans =
+    [
+        StepAction.Install,
+        StepAction.Repair,
+        StepAction.UpgradeEtcd,
+        StepAction.UpgradeControlPlane,
+        StepAction.UpgradeWorker,
+        StepAction.ConfigureKubelet,
+        StepAction.CleanUp,
+        StepAction.Label,
+        StepAction.UpdateEndpoint,
+        StepAction.ConfigureBgp,
+        StepAction.UseEtcdMembers,
+        StepAction.VerifyKubelets,
+        StepAction.RecordNodeAddresses,
+        StepAction.Backups,
+        StepAction.Monitoring,
+        StepAction.TrustMonitors,
+    ];
+
+    private readonly Surveyor _surveyor = new(inputs, fleet, progress, time);
+
+    public async Task<ApplyResult> RunAsync(CancellationToken cancel)
+    {
+        var survey = await _surveyor.RunAsync(cancel);
+        var repairs = Planner.OfRepairs(survey);
+        if (repairs is not null)
+        {
+            progress.Planned(repairs);
+            if (inputs.Options.DryRun)
+                return new(survey.Name, repairs, null);
+            await CarryOutAsync(survey, repairs, cancel);
+            survey = await _surveyor.RunAsync(cancel);
+        }
+        var plan = Planner.For(survey);
+        progress.Planned(plan);
+        if (inputs.Options.DryRun || plan.Problems.Count > 0)
+            return new(survey.Name, plan, null);
+        // As early as possible: a run that is cut short has changed the cluster too.
+        var isRecorded = survey.Cluster is not null && await RecordAsync(survey, plan, cancel);
+        await CarryOutAsync(survey, plan, cancel);
+        if (!isRecorded)
+            await RecordAsync(survey, plan, cancel);
+        var left = plan.Steps.Count == 0 ? plan.Skipped : [.. await FinishAsync(plan, cancel), .. plan.SkippedAddOns];
+        plan = plan with { Steps = [.. repairs?.Steps ?? [], .. plan.Steps] };
+        return new(survey.Name, plan, await new FinalCheck(inputs, fleet, plan with { Skipped = left }, progress).RunAsync(cancel));
+    }
+
+    /// <returns>What still differs from the file, a sentence each.</returns>
+    private async Task<IEnumerable<string>> FinishAsync(Plan done, CancellationToken cancel)
+    {
+        for (var further = 0; ; further++)
+        {
+            var survey = await _surveyor.AgainAsync(cancel);
+            var plan = Planner.For(survey);
+            if (further == MostFurtherPlans || !IsWorthwhile(plan, done))
+                return
+                [
+                    .. plan.Problems,
+                    .. plan.Skipped,
+                    .. plan.Steps.Select(step => $"still to do{(step.Host is "" ? "" : $" on {step.Host}")}: {step.Description}"),
+                ];
+            progress.Planned(done = plan);
+            await CarryOutAsync(survey, plan, cancel);
+        }
+    }
+
+    /// <summary>A step that has not helped is not repeated: it may drain a node.</summary>
+    private static bool IsWorthwhile(Plan plan, Plan done) =>
+        plan.Steps.Count > 0
+        && plan.Steps.All(step => OfFurtherPlans.Contains(step.Action))
+        && !plan.Steps.Intersect(done.Steps).Any(step => step.Host.Length > 0);
+
+    private Task CarryOutAsync(Survey survey, Plan plan, CancellationToken cancel) =>
+        new PlanRunner(
+            new MachineDriver(inputs, fleet, survey, plan, progress, time),
+            survey,
+            plan,
+            inputs.AddOns,
+            inputs.Options,
+            progress
+        ).RunAsync(cancel);
+
+    /// <summary>A cluster that takes no write may be what this run is to repair.</summary>
+    private async Task<bool> RecordAsync(Survey survey, Plan plan, CancellationToken cancel)
+    {
+        var run = survey.Run!;
+        if (plan.Steps.Count == 0 && survey.Cluster?.History is [.., var last] && (last.File, last.Build) == (run.File, run.Build))
+            return true;
+        try
+        {
+            return await fleet.ControlPlane!.AskAsync(new RecordApply(run), cancel);
+        }
+        catch (ClusterException failed)
+        {
+            progress.Warn("", $"this run could not be recorded in the cluster: {failed.Message}");
+            return false;
+        }
+    }
+}

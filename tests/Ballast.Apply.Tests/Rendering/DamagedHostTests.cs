@@ -1,0 +1,129 @@
+using Ballast.Admin.Certificates;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Prerequisites;
+using Ballast.Admin.Setup.Rendering;
+using Ballast.Apply.Plans;
+using Ballast.ComponentBase.Linux;
+
+namespace Ballast.Apply.Tests.Rendering;
+
+public sealed class DamagedHostTests : IAsyncLifetime
+{
+    private readonly SampleFiles _files = new();
+    private ClusterFile _file = null!;
+    private FolderHost _host = null!;
+
+    private HostPaths Paths => _host.Paths;
+
+    public async ValueTask InitializeAsync() =>
+        _host = await FolderHost.MadeFromAsync(
+            _file = _files.With("profile", "patches", "conntrack", "mirrors", "login", "apiServer.certSANs")
+        );
+
+    public ValueTask DisposeAsync()
+    {
+        _host.Dispose();
+        _files.Dispose();
+        return default;
+    }
+
+    /// <summary>The kubelet's flags come back from its process, which only a machine has.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Each_rendered_thing_comes_back_without_a_restart(bool isLeftEmpty)
+    {
+        var (rendered, before) = (new HostRenderer(_host.Compare(_file).Current).Render(), Contents());
+        string[] things =
+        [
+            .. rendered.Files.Select(file => file.Path).Except([Paths.KubeletFlags, isLeftEmpty ? "" : Paths.Manifest("kube-proxy")]),
+            .. rendered
+                .Certificates.Select(c => HostCertificate.All.Single(known => known.Name == c.Name))
+                .Select(c => c.IsKubeconfig ? Paths.Kubeconfig(c.File) : Paths.Pki(c.File + (isLeftEmpty ? ".crt" : ".key"))),
+            .. HostSetup.FilesOf(_file, _file.Hosts[0]).Select(copy => Paths.Root + copy.Path),
+            .. Directory.GetFiles(Paths.Patches),
+        ];
+        Assert.InRange(things.Length, 35, 100);
+        foreach (var path in things)
+        {
+            File.Delete(path);
+            if (isLeftEmpty)
+                AtomicFile.Write(path, "", AtomicFile.Secret);
+
+            Assert.True(_host.Plan(_file).Steps is [{ Action: StepAction.Repair or StepAction.Install or StepAction.CleanUp }], path);
+            await _host.ApplyAsync(_file);
+            Assert.Equal(before, Contents());
+        }
+
+        // A member that comes back must not found a cluster.
+        string Contents() =>
+            string.Join('\n', _host.Contents()).Replace("cluster-state=existing", "cluster-state=new", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("mv manifests/kube-apiserver.yaml .", "somebody has moved it")]
+    [InlineData("rm manifests/kube-proxy.yaml", "stays away")]
+    [InlineData("rm manifests/etcd.yaml; echo {} >ballast/etcd-repair.json", "replacing its member")]
+    [InlineData("rm -r manifests/etcd.yaml ../../var/lib/etcd", "has no data")]
+    [InlineData("rm pki/front-proxy-*", "your CA has to issue")]
+    [InlineData("echo '# mine' >>audit/policy.yaml", "policy.yaml differs")]
+    [InlineData("echo '# mine' >>../systemd/system/kubelet.service", "kubelet.service has been edited")]
+    [InlineData("rm super-admin.conf; chmod 400 ../systemd/system/*.service", "^$")]
+    public async Task What_may_be_meant_is_named_and_left(string script, string said)
+    {
+        Run(script);
+        var before = _host.Contents();
+
+        Assert.Matches(said, await _host.ApplyAsync(_file));
+        Assert.Equal(before, _host.Contents());
+    }
+
+    [Theory]
+    [InlineData("chmod 666 manifests/etcd.yaml", "^Repair: chmod 600 .*etcd.yaml$")]
+    [InlineData("sed -i s/100m/2/ manifests/kube-scheduler.yaml", "^Upgrade: kube-scheduler resources$")]
+    public async Task A_manifest_that_was_changed_is_named_and_put_back(string script, string step)
+    {
+        var before = _host.Contents();
+        Run(script);
+
+        Assert.Matches(step, Assert.Single(_host.Plan(_file).Steps).Description);
+        await _host.ApplyAsync(_file);
+        Assert.Equal(before, _host.Contents());
+    }
+
+    [Fact]
+    public void Without_the_cluster_only_the_file_that_the_host_was_made_from_is_trusted()
+    {
+        Run("rm manifests/kube-apiserver.yaml");
+        var other = _file with { Cluster = _file.Cluster with { ServiceSubnet = "10.48.0.0/16" } };
+
+        Assert.Equal(ChangeKind.Missing, Assert.Single(_host.Compare(_file, clusterAnswers: false).RepairsWithoutCluster()).Kind);
+        Assert.Equal(ChangeKind.Blocked, Assert.Single(_host.Compare(other, clusterAnswers: false).RepairsWithoutCluster()).Kind);
+    }
+
+    [Fact]
+    public void Only_builds_go_that_are_neither_used_nor_newer_nor_the_rollback()
+    {
+        Run(
+            """
+            mkdir -p ../../opt/ballast/mine ../../usr/local/bin; cd ../../opt/ballast
+            for v in 1.0 1.1 1.2 1.3 1.4 1.10; do mkdir $v; echo $v >$v/VERSION; touch $v/ballast; done
+            ln -s "$PWD/1.1/ballast" ../../usr/local/bin/old
+            echo "ExecStart=$PWD/1.2/ballast" >../../etc/systemd/system/mine.service
+            """
+        );
+        var (builds, folder) = (new InstalledBuilds(Paths), Paths.Root + InstalledBuilds.Folder);
+        Assert.Empty(builds.Unused($"{folder}/1.4/ballast"));
+
+        builds.KeepForRollback($"{folder}/1.0/ballast");
+        InstalledBuilds.Remove(Assert.Single(builds.Unused($"{folder}/1.4/ballast")));
+
+        Assert.Equal(
+            "1.0 1.1 1.10 1.2 1.4 mine",
+            string.Join(' ', Directory.GetDirectories(folder).Select(Path.GetFileName).Order(StringComparer.Ordinal))
+        );
+    }
+
+    private void Run(string script) => Assert.Null(ShellScript.Run($"cd \"$1\"; {script}", Paths.Kubernetes));
+}
