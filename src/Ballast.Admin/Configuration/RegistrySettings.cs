@@ -86,9 +86,13 @@ public sealed record RegistrySettings(string Name)
         var tables = Mirrors
             .Concat(CaFile is null ? [] : [own])
             .Distinct()
-            .Select(url => $"[host.\"{url}\"]\ncapabilities = [\"pull\", \"resolve\"]\n{ca}");
+            .Select(url => $"[host.\"{url}\"]\ncapabilities = [\"pull\", \"resolve\"]\n{ca}{OverridePath(url)}");
         yield return new($"{Folder}/hosts.toml", string.Join('\n', tables), AtomicFile.Public);
     }
+
+    /// <summary>containerd adds <c>/v2</c> to any path that does not end with it.</summary>
+    private static string OverridePath(string url) =>
+        new Uri(url).AbsolutePath.TrimEnd('/').Contains("/v2/", StringComparison.Ordinal) ? "override_path = true\n" : "";
 
     private JsonNode? Login() =>
         new JsonObject

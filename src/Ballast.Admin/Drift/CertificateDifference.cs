@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.Admin.Certificates;
 using Ballast.Admin.Configuration;
@@ -21,7 +22,12 @@ internal sealed class CertificateDifference(RenderedCertificate rendered, HostSp
 
     private string[] Files => _certificate.IsKubeconfig ? [_paths.Kubeconfig(_certificate.File)] : PairOf(_certificate.File);
 
-    private bool IsMissing => Files.Any(FileChecks.IsMissing);
+    private bool IsMissing =>
+        Files.Any(file =>
+            !File.Exists(file)
+            || FileChecks.IsMissing(file)
+            || (!_certificate.IsKubeconfig && !PemEncoding.TryFind(File.ReadAllText(file), out _))
+        );
 
     /// <summary>Null if there is none.</summary>
     public HostChange? Find()

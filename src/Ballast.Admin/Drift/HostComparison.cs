@@ -27,12 +27,10 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
 
     public IReadOnlyList<string> SkipPhases { get; init; } = [];
 
-    /// <summary>As the cluster has it now, but with the file's patches and kubelet configuration.</summary>
+    /// <summary>As the cluster has it now.</summary>
     public HostSpec Current =>
         field ??= present with
         {
-            Cluster = present.Cluster with { KubeletConfiguration = Cluster.KubeletConfiguration },
-            Patches = HostPatches.Of([.. GivenPatches, .. ForeignPatches]),
             Components = [.. HostRenderer.Components.Where(component => State.Manifests.ContainsKey(component) || IsNeeded(component))],
             Kubelet = KubeletDaemon.KeptOrRunning(_paths, present.Program!),
         };
@@ -41,6 +39,7 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
         field ??= Current with
         {
             Cluster = WantedCluster,
+            Patches = HostPatches.Of([.. GivenPatches, .. ForeignPatches]),
             Kubelet = IsNode && !FileChecks.IsMissing(_paths.KubeletFlags) ? WantedKubelet() : Current.Kubelet,
         };
 
@@ -62,7 +61,12 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
     private bool IsNode => role is ClusterFileRole.ControlPlane or ClusterFileRole.Worker;
 
     private ClusterConfiguration WantedCluster =>
-        role == ClusterFileRole.Etcd ? Cluster : ConfigurationChange.OfClusterFile(Cluster).Changeable(Current.Cluster);
+        role == ClusterFileRole.Etcd
+            ? Cluster
+            : ConfigurationChange.OfClusterFile(Cluster).Changeable(present.Cluster) with
+            {
+                KubeletConfiguration = Cluster.KubeletConfiguration,
+            };
 
     private IEnumerable<(string Name, string Text)> GivenPatches => Settings.Patches?.Files ?? [];
 
@@ -76,7 +80,7 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
     public IReadOnlyList<HostChange> Changes()
     {
         var repairs = Repair.Plan();
-        var isStopped = State.KubeletProgram is null || repairs.Any(change => change is { Kind: ChangeKind.Blocked, Component: not "" });
+        var isStopped = State.KubeletProgram is null || repairs.Any(change => change.Kind == ChangeKind.Held);
         return isStopped ? repairs : [.. repairs, .. Rollouts(), .. Cleanup.Plan(), .. Unchangeable()];
     }
 
@@ -88,7 +92,7 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
     {
         var repairs = Repair
             .Plan()
-            .Where(change => change.Kind is ChangeKind.Missing or ChangeKind.Certificate or ChangeKind.Blocked)
+            .Where(change => change.Kind is ChangeKind.Missing or ChangeKind.Certificate or ChangeKind.Blocked or ChangeKind.Held)
             .ToList();
         var showsNetworks =
             !IsNode || State.Manifests.ContainsKey("kube-apiserver") || State.Manifests.ContainsKey("kube-controller-manager");
@@ -107,7 +111,18 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
     private IEnumerable<HostChange> Rollouts()
     {
         var kubelet = HostTarget.ChangesOf(Current.Kubelet!, KubeletDaemon.ProcessOn(_paths)?.Command() ?? Current.Kubelet!.Command);
-        return [.. ManifestChanges(), .. kubelet, .. IsNode ? new KubeletChange(Wanted, time).Plan() : []];
+        return [.. ManifestChanges(), .. kubelet, .. IsNode ? KubeletChanges() : []];
+    }
+
+    private IReadOnlyList<HostChange> KubeletChanges()
+    {
+        var changes = new KubeletChange(Wanted, time).Plan();
+        return
+            changes is []
+            && role == ClusterFileRole.ControlPlane
+            && !SharedKubeletConfiguration.Matches(present.Cluster.KubeletConfiguration, WantedCluster)
+            ? [new(ChangeKind.KubeletSetting, $"the ConfigMap {SharedKubeletConfiguration.MapName}, for the nodes that join")]
+            : changes;
     }
 
     private IEnumerable<HostChange> Unchangeable()
@@ -118,6 +133,11 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
                 ChangeKind.Kept,
                 $"the patch {name} is not in the file, and stays in force: add it there, or delete it in {_paths.Patches}"
             );
+        if (
+            !File.Exists(_paths.Pki("ca.key"))
+            && State.Manifests.Values.Any(text => text.Contains(_paths.Pki("ca.key"), StringComparison.Ordinal))
+        )
+            yield return new(ChangeKind.Kept, $"{_paths.Pki("ca.key")} is gone, so the CA counts as external, and this host stops signing");
         var socket = KubeletDaemon.CriSocket(Wanted.Kubelet!);
         var asked = (
             Settings.KubeletArguments.LastOrDefault(flag => flag.Key == "container-runtime-endpoint").Value ?? Settings.CriSocket

@@ -6,6 +6,7 @@ using Ballast.Admin.Rollouts;
 using Ballast.Admin.SelfRepair;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Setup.Rendering;
+using Ballast.Admin.Upgrades;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Drift;
@@ -17,7 +18,8 @@ namespace Ballast.Admin.Drift;
 public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider time)
 {
     private readonly HostPaths _paths = current.Host.Paths;
-    private readonly RenderedHost _rendered = new HostRenderer(current).Render();
+
+    private RenderedHost Rendered => field ??= new HostRenderer(current).Render();
 
     private bool IsRunning => current.State.KubeletProgram is not null;
 
@@ -25,16 +27,17 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
 
     private IEnumerable<CertificateDifference> Certificates =>
         new HostRenderer(wanted)
-            .Render()
-            .Certificates.Select(certificate => new CertificateDifference(certificate, wanted, current.Cluster, time));
+            .Certificates()
+            .Select(certificate => new CertificateDifference(certificate, wanted, current.Cluster, time));
 
     /// <summary>What it would mend, and what it would leave.</summary>
     public IReadOnlyList<HostChange> Plan() =>
         [
+            .. LostKeys.On(_paths, current.State) is { } lost ? [new(ChangeKind.Held, lost)] : Array.Empty<HostChange>(),
             .. Certificates.Select(certificate => certificate.Find()).OfType<HostChange>(),
-            .. _rendered.Files.SelectMany(ChangesOf),
+            .. Rendered.Files.SelectMany(ChangesOf),
             // A kubelet that somebody has stopped stays so.
-            .. RunsThisBuild && SystemdUnit.IsUsedOn(_paths) ? _rendered.Units.SelectMany(HostDifference.OfUnit) : [],
+            .. RunsThisBuild && SystemdUnit.IsUsedOn(_paths) ? Rendered.Units.SelectMany(HostDifference.OfUnit) : [],
         ];
 
     /// <summary>Writes the files, without waiting for anything.</summary>
@@ -45,11 +48,11 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
         await IssueCertificatesAsync(cancel);
         var plan = Plan().ToLookup(change => change.Kind, change => change.Subject);
 
-        var missing = _rendered.Files.IntersectBy(plan[ChangeKind.Missing], file => file.Path).ToList();
+        var missing = Rendered.Files.IntersectBy(plan[ChangeKind.Missing], file => file.Path).ToList();
         List<string> components = [.. missing.Where(file => file.Kind == RenderedKind.Manifest).Select(file => file.Component)];
         components.ForEach(new HostFiles(current.Cluster, current.Host, time).Prepare);
         missing.ForEach(file => file.Write());
-        foreach (var file in _rendered.Files.IntersectBy(plan[ChangeKind.Mode], file => file.Path))
+        foreach (var file in Rendered.Files.IntersectBy(plan[ChangeKind.Mode], file => file.Path))
             File.SetUnixFileMode(file.Path, file.Mode);
         if (SystemdUnit.IsUsedOn(_paths))
             Systemctl.MustRun("daemon-reload");
@@ -95,10 +98,7 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
         if (IsRunning && !RunsThisBuild && file.Kind == RenderedKind.Generated)
             return [];
         if (file.Kind == RenderedKind.Manifest && FileChecks.IsMissing(file.Path) && WhyLeftOut(file.Component) is { } why)
-            return
-            [
-                new(ChangeKind.Blocked, $"{file.Path} is missing, and is not written: {why}", file.Path) { Component = file.Component },
-            ];
+            return [new(ChangeKind.Held, $"{file.Path} is missing, and is not written: {why}", file.Path)];
         return HostDifference
             .Of(file, current.State)
             .Where(change => change.Kind == ChangeKind.Missing || (RunsThisBuild && change.Kind is ChangeKind.Mode or ChangeKind.Kept));
@@ -114,6 +114,6 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
             : RepairJournal.Exists(_paths) ? "the host is replacing its member"
             : MemberManifest.HasLogIn(_paths.EtcdData, current.Cluster.EtcdArguments.LastOrDefault(flag => flag.Key == "wal-dir").Value)
                 ? null
-            : "its member has no data; run on it: ballast etcd member replace";
+            : "its member has no data; run on it: ballast etcd replace";
     }
 }

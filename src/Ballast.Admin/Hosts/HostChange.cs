@@ -14,7 +14,7 @@ public sealed record HostChange(ChangeKind Kind, string Text, string Subject = "
             ChangeKind.Missing or ChangeKind.Mode or ChangeKind.Disabled or ChangeKind.Certificate => Remedy.Repair,
             ChangeKind.KubeletSetting => Remedy.RestartKubelet,
             ChangeKind.Patches or ChangeKind.UnusedFile or ChangeKind.UnusedBuild => Remedy.CleanUp,
-            ChangeKind.Kept or ChangeKind.Blocked => Remedy.None,
+            ChangeKind.Kept or ChangeKind.Blocked or ChangeKind.Held => Remedy.None,
             _ => Remedy.Upgrade,
         };
 }
@@ -46,6 +46,9 @@ public enum ChangeKind
 
     /// <summary>It is asked for, and cannot be done.</summary>
     Blocked,
+
+    /// <summary>Something is missing that only an administrator can bring back. Until then, nothing on the host is restarted.</summary>
+    Held,
 }
 
 /// <summary>What removes a difference, in the order in which <c>apply</c> does it.</summary>

@@ -39,7 +39,10 @@ public sealed class SystemdUnit(Daemon daemon)
         ];
 
     /// <summary>The units that start at boot for this daemon.</summary>
-    internal string[] Enabled => daemon.Requires is null ? [Name, SystemdRenewal.TimerUnit] : [Containerd, Name, SystemdRenewal.TimerUnit];
+    internal string[] Enabled =>
+        daemon.Requires is null
+            ? [$"{Name}.service", SystemdRenewal.TimerUnit]
+            : [$"{Containerd}.service", $"{Name}.service", SystemdRenewal.TimerUnit];
 
     private RenderedFile[] Shared =>
         [

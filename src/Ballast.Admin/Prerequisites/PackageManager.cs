@@ -74,6 +74,9 @@ internal sealed partial class PackageManager(PackageManager.Kind kind, Installat
 
     private async Task<string?> InstallByAptAsync(string[] arguments, IReadOnlyList<Package> fromLists, CancellationToken cancel)
     {
+        // Otherwise apt removes what conflicts, and takes an unknown name for a regular expression.
+        if (StartsServices)
+            arguments = [.. arguments, "--no-remove", "-o", "APT::Cmd::Pattern-Only=true"];
         using var policy = machine.Find("invoke-rc.d") is { } starter ? new ServicePolicy(Path.GetDirectoryName(starter)!) : null;
         if (await RunAsync(arguments, cancel) is null)
             return null;

@@ -1,9 +1,7 @@
 using System.Net;
-using System.Text.Json.Nodes;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
-using Ballast.ApiMachinery.Yaml;
 using Ballast.Client;
 using Ballast.Client.Fencing;
 using k8s.Models;
@@ -98,12 +96,7 @@ public sealed class ClusterExport(ApiClient api)
 
     /// <summary>Null if it has only the defaults.</summary>
     private async Task<string?> KubeletAsync(ClusterConfiguration cluster, CancellationToken cancel) =>
-        await SharedKubeletConfiguration.FindAsync(api, cancel) is { } text
-        && !JsonNode.DeepEquals(
-            // An older build has stored fewer defaults.
-            YamlDocument.ParseAll(SharedKubeletConfiguration.Default(cluster with { KubeletConfiguration = text }))[0].Value,
-            YamlDocument.ParseAll(SharedKubeletConfiguration.Default(cluster))[0].Value
-        )
+        await SharedKubeletConfiguration.FindAsync(api, cancel) is { } text && !SharedKubeletConfiguration.Matches(text, cluster)
             ? text
             : null;
 

@@ -4,7 +4,6 @@ using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Client;
 using Ballast.Client.Certificates;
-using Ballast.Client.Nodes;
 using Ballast.Client.Remediation;
 using Ballast.ComponentBase.ClusterDns;
 using Ballast.ComponentBase.VirtualAddresses;

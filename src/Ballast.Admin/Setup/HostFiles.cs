@@ -1,5 +1,4 @@
 using System.Net;
-using Ballast.Admin.Certificates;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Kubeconfigs;

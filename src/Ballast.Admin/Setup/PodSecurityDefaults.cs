@@ -1,3 +1,4 @@
+using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.ComponentBase.Linux;
@@ -23,12 +24,11 @@ internal static class PodSecurityDefaults
 
         """;
 
+    public static RenderedFile FileOn(HostPaths paths) =>
+        new(paths.AdmissionConfiguration, Configuration, AtomicFile.Public, RenderedKind.Default, "kube-apiserver");
+
     /// <summary>Writes the file, unless the operator or an earlier run has.</summary>
-    public static void Ensure(HostPaths paths)
-    {
-        if (!File.Exists(paths.AdmissionConfiguration))
-            AtomicFile.Write(paths.AdmissionConfiguration, Configuration, AtomicFile.Public);
-    }
+    public static void Ensure(HostPaths paths) => FileOn(paths).Write();
 
     /// <summary>Has the API server read the file.</summary>
     public static StaticPod WithAdmissionOf(this StaticPod apiServer, HostPaths paths) =>

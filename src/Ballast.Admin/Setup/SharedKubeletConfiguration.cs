@@ -29,6 +29,10 @@ public static class SharedKubeletConfiguration
     public static bool RequestsServingCertificates(ClusterConfiguration cluster) =>
         Fields(Default(cluster))["serverTLSBootstrap"]?.ToString() == "true";
 
+    /// <summary>Whether a stored one says what this cluster's would. An older build has stored fewer defaults.</summary>
+    internal static bool Matches(string? stored, ClusterConfiguration cluster) =>
+        JsonNode.DeepEquals(Fields(Default(cluster with { KubeletConfiguration = stored })), Fields(Default(cluster)));
+
     private static string Defaults(ClusterConfiguration cluster) =>
         $"""
             apiVersion: kubelet.config.k8s.io/v1beta1
@@ -57,7 +61,7 @@ public static class SharedKubeletConfiguration
         };
 
     /// <summary>Null if the cluster has none.</summary>
-    internal static async Task<string?> FindAsync(ApiClient client, CancellationToken cancel) =>
+    public static async Task<string?> FindAsync(ApiClient client, CancellationToken cancel) =>
         (await client.Resources<V1ConfigMap>().FindAsync("kube-system", MapName, cancel))?.Data?.TryGetValue(Key, out var text) == true
             ? text
             : null;

@@ -104,6 +104,8 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
         var spec = target.Spec();
         var files = new HostFiles(spec.Cluster, target.Host, time);
         files.PrepareForManifests();
+        if (spec.State.HasAdmissionConfiguration)
+            PodSecurityDefaults.Ensure(target.Host.Paths);
         if (api is null || !spec.IsControlPlane)
             return;
         await ClusterObjects.EnsureRemediationRolesAsync(api, cancel);

@@ -1,12 +1,10 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Phases;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Setup.Rendering;
 using Ballast.Client;
-using Ballast.ComponentBase.Linux;
 using k8s.Models;
 
 namespace Ballast.Admin.Upgrades;
@@ -67,12 +65,7 @@ public sealed class KubeletChange(HostSpec wanted, TimeProvider time)
             KubeletDaemon.Kept(_paths, wanted.Program!),
             Files.ConvertAll(file => file with { Text = File.ReadAllText(file.Path) })
         );
-        // First, so that a run that is killed here still finds this host's files to differ.
-        if (HostIdentity.IsControlPlane(_paths))
-        {
-            using var admin = ClientFactory.Create(Kubeconfig ?? _paths.Kubeconfig("admin.conf"), "ballast");
-            await StoreAsync(admin, cancel);
-        }
+
         try
         {
             await RestartAsync(wanted.Kubelet!, Files, cancel);
@@ -81,6 +74,12 @@ public sealed class KubeletChange(HostSpec wanted, TimeProvider time)
         {
             await RestartAsync(old, files, cancel);
             throw new ClusterException($"{failed.Message}; it has its old settings back, and is healthy again");
+        }
+        // Last, so that no node joins with settings that were rolled back.
+        if (HostIdentity.IsControlPlane(_paths))
+        {
+            using var admin = ClientFactory.Create(Kubeconfig ?? _paths.Kubeconfig("admin.conf"), "ballast");
+            await StoreAsync(admin, cancel);
         }
     }
 

@@ -27,6 +27,8 @@ public sealed class UpgradePreflight(ClusterConfiguration wanted, string program
     {
         if (await FindAsync(host, cancel) is [_, ..] findings)
             throw new ClusterException($"{host.Name}: {string.Join("; ", findings.Select(f => f.Sentence))}; no host was changed");
+        if (LostKeys.On(host.Paths, HostState.Read(host.Paths)) is { } lost)
+            throw new ClusterException($"{host.Name}: {lost}; no host was changed");
     }
 
     private bool EtcdGainsLoopback(Host host)

@@ -46,6 +46,7 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
             {
                 Name = current.ClusterName,
                 Stored = ClusterObjects.Stored(current),
+                StoredKubelet = await SharedKubeletConfiguration.FindAsync(api, cancel),
                 History = await RecordApply.HistoryAsync(api, agent.Steps, cancel),
                 Endpoint = current.ControlPlaneEndpoint,
                 Endpoints = Cluster is null ? null : await new EndpointSurvey(agent, api, current).RunAsync(Cluster.Read(), cancel),

@@ -24,6 +24,8 @@ internal sealed record HostDocuments(
 {
     public IReadOnlyDictionary<string, string> Patches { get; init; } = new Dictionary<string, string>();
 
+    public string? StoredKubelet { get; init; }
+
     public IReadOnlyList<string> SkipPhases { get; init; } = [];
 
     /// <param name="name">The one that it has joined with.</param>
@@ -39,6 +41,7 @@ internal sealed record HostDocuments(
         )
         {
             Patches = (file.SettingsOf(host).Patches?.Files ?? []).ToDictionary(),
+            StoredKubelet = cluster?.StoredKubelet,
             SkipPhases = file.SkipPhases,
         };
 
@@ -55,6 +58,10 @@ internal sealed record HostDocuments(
 
     private ClusterConfiguration StoredOn(HostPaths paths) =>
         Entry.Role == ClusterFileRole.Etcd ? EtcdHostUpgrade.StoredOn(paths)
-        : Stored is not null ? ClusterObjects.ConfigurationIn(new() { Data = Stored })
+        : Stored is not null
+            ? ClusterObjects.ConfigurationIn(new() { Data = Stored }) with
+            {
+                KubeletConfiguration = StoredKubelet ?? Cluster.Kubelet,
+            }
         : AddonPhase.Without(SkipPhases, Cluster.Read()) with { KubernetesVersion = ManifestVersion.On(paths) };
 }

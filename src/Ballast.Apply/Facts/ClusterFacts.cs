@@ -23,6 +23,9 @@ internal sealed record ClusterFacts
     /// <summary>Its configuration, as the data of <c>kubeadm-config</c>.</summary>
     public IDictionary<string, string>? Stored { get; init; }
 
+    /// <summary>What <c>kubelet-config</c> has.</summary>
+    public string? StoredKubelet { get; init; }
+
     public IReadOnlyList<AppliedFile> History { get; init; } = [];
 
     /// <summary>The settings that keep a value which the file does not have, a sentence each.</summary>

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Files;
@@ -31,8 +30,15 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
         return await new AddOnSurveyor(inputs.AddOns, fleet).RunAsync(survey, progress, cancel);
     }
 
-    /// <summary>Without add-ons: the API has confirmed those, and controllers may have changed them since.</summary>
-    public Task<Survey> AgainAsync(CancellationToken cancel) => OfFileAsync(Survey.Of(_file), "Compare with the file again", cancel);
+    /// <summary>
+    /// Without add-ons: the API has confirmed those, and controllers may have changed them since. An endpoint that this run has replaced
+    /// is for a later one to prune, and so is its BGP.
+    /// </summary>
+    public async Task<Survey> AgainAsync(CancellationToken cancel) =>
+        await OfFileAsync(Survey.Of(_file), "Compare with the file again", cancel) with
+        {
+            Prune = inputs.Options.Prune & ~(PruneScope.Endpoint | PruneScope.Bgp),
+        };
 
     private async Task<Survey> OfFileAsync(Survey survey, string title, CancellationToken cancel)
     {

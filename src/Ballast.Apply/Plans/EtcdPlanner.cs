@@ -1,5 +1,6 @@
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
 using Ballast.Apply.Facts;
 
 namespace Ballast.Apply.Plans;
@@ -40,7 +41,11 @@ internal sealed class EtcdPlanner(Survey survey, Roster roster)
                     + "--prune=hosts. If not, it is never changed: its owner adds and removes members, and the file names it in etcd.external";
         if (survey.Cluster!.OverridesEtcdServers)
             yield return "the API servers cannot follow etcd's members while apiServer.extraArgs has etcd-servers: remove that first";
-        foreach (var host in survey.Hosts.Where(h => h is { Role: ClusterFileRole.ControlPlane, Facts: not { IsStopped: false } }))
+        foreach (
+            var host in survey.Hosts.Where(h =>
+                h.Role == ClusterFileRole.ControlPlane && (h.Facts?.IsStopped != false || h.Facts.Has(ChangeKind.Held))
+            )
+        )
             yield return $"etcd's members cannot change while the API server of {host.Name} cannot follow: start that host, or take it "
                 + "out of the file and add --prune=hosts";
     }

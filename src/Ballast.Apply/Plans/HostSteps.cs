@@ -23,10 +23,10 @@ internal static class HostSteps
             select new PlanStep(host.Name, action, $"{title}: {InWords(changes)}");
 
         /// <summary>The differences that no step removes.</summary>
-        public IEnumerable<string> Sentences(ChangeKind kind) =>
+        public IEnumerable<string> Sentences(params ChangeKind[] kinds) =>
             from host in hosts
             from change in host.Facts!.Changes
-            where change.Kind == kind
+            where kinds.Contains(change.Kind)
             select $"{host.Name}: {change.Text}";
     }
 

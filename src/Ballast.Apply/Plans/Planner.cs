@@ -39,7 +39,7 @@ internal sealed class Planner
 
     private IEnumerable<SurveyedHost> Joined => Reached.Except(_joining);
 
-    private IEnumerable<SurveyedHost> Running => Joined.Where(h => !h.Facts!.IsStopped);
+    private IEnumerable<SurveyedHost> Running => Joined.Where(h => !h.Facts!.IsStopped && !h.Facts.Has(ChangeKind.Held));
 
     public static Plan For(Survey survey) =>
         survey.Maintenance is null ? new Planner(survey).Make() : new MaintenancePlanner(survey).Make();
@@ -311,7 +311,7 @@ internal sealed class Planner
     /// <summary>No worker gets ahead of a control plane that cannot be upgraded.</summary>
     private void ChangeWorkersAndCleanUp()
     {
-        if (Running.FirstOrDefault(h => h.Role == ClusterFileRole.ControlPlane && StaysBehind(h.Facts!)) is { } behind)
+        if (Joined.FirstOrDefault(h => h.Role == ClusterFileRole.ControlPlane && StaysBehind(h.Facts!)) is { } behind)
         {
             _kept.Add($"no worker is changed until {behind.Name} runs this build");
             return;
@@ -321,7 +321,9 @@ internal sealed class Planner
         _steps.AddRange(Running.Steps(Remedy.CleanUp, StepAction.CleanUp, "Clean up"));
 
         bool StaysBehind(HostFacts facts) =>
-            facts.Has(ChangeKind.Blocked) && !facts.Has(ChangeKind.Program) && facts.Build != _survey.Version;
+            (facts.Has(ChangeKind.Blocked) || facts.Has(ChangeKind.Held))
+            && !facts.Has(ChangeKind.Program)
+            && facts.Build != _survey.Version;
     }
 
     private void Upgrade(ClusterFileRole role, StepAction action)
@@ -423,7 +425,7 @@ internal sealed class Planner
     private IEnumerable<string> Skipped() =>
         [
             .. _survey.Hosts.Where(h => h.IsDown && _roster.Of(h) is not null).Select(h => $"{h.Name} is left as it is: {h.Error}"),
-            .. (_survey.Cluster is null ? Reached : Joined).Sentences(ChangeKind.Blocked),
+            .. (_survey.Cluster is null ? Reached : Joined).Sentences(ChangeKind.Blocked, ChangeKind.Held),
             .. Joined
                 .Where(h => h.Facts!.IsStopped)
                 .Select(h => $"{h.Name} is left as it is: its kubelet does not run; see on it: systemctl status kubelet"),

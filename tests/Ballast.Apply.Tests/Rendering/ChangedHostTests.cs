@@ -142,6 +142,18 @@ public sealed class ChangedHostTests : IDisposable
     }
 
     [Theory]
+    [InlineData("v2/hub", true)]
+    [InlineData("v2/", false)]
+    [InlineData("hub", false)]
+    public void A_mirror_keeps_a_path_below_its_API(string path, bool overrides) =>
+        Assert.Equal(
+            overrides,
+            RegistrySettings
+                .FilesOf([new("a.test") { Mirrors = [$"https://b.test/{path}"] }])[0]
+                .Text.Contains("override_path", StringComparison.Ordinal)
+        );
+
+    [Theory]
     [InlineData("--purge")]
     [InlineData("openssh-server-")]
     [InlineData("a b")]

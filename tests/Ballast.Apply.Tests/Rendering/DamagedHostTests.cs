@@ -18,7 +18,7 @@ public sealed class DamagedHostTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync() =>
         _host = await FolderHost.MadeFromAsync(
-            _file = _files.With("profile", "patches", "conntrack", "mirrors", "login", "apiServer.certSANs")
+            _file = _files.With("encryptSecrets: true", "profile", "patches", "conntrack", "mirrors", "login", "apiServer.certSANs")
         );
 
     public ValueTask DisposeAsync()
@@ -51,8 +51,9 @@ public sealed class DamagedHostTests : IAsyncLifetime
             if (isLeftEmpty)
                 AtomicFile.Write(path, "", AtomicFile.Secret);
 
-            Assert.True(_host.Plan(_file).Steps is [{ Action: StepAction.Repair or StepAction.Install or StepAction.CleanUp }], path);
-            await _host.ApplyAsync(_file);
+            var action = Assert.Single(_host.Plan(_file).Steps).Action;
+            Assert.True(action is StepAction.Repair or StepAction.Install or StepAction.CleanUp, path);
+            await _host.RunAsync(action, _file);
             Assert.Equal(before, Contents());
         }
 
@@ -66,6 +67,8 @@ public sealed class DamagedHostTests : IAsyncLifetime
     [InlineData("rm manifests/kube-proxy.yaml", "stays away")]
     [InlineData("rm manifests/etcd.yaml; echo {} >ballast/etcd-repair.json", "replacing its member")]
     [InlineData("rm -r manifests/etcd.yaml ../../var/lib/etcd", "has no data")]
+    [InlineData("rm pki/encryption.yaml", "lost .*encryption.yaml, and must not restart")]
+    [InlineData("rm pki/sa.key", "lost .*sa.key")]
     [InlineData("rm pki/front-proxy-*", "your CA has to issue")]
     [InlineData("echo '# mine' >>audit/policy.yaml", "policy.yaml differs")]
     [InlineData("echo '# mine' >>../systemd/system/kubelet.service", "kubelet.service has been edited")]
@@ -80,9 +83,10 @@ public sealed class DamagedHostTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("echo junk >pki/apiserver.crt", "^Repair: issue .*apiserver.crt$")]
     [InlineData("chmod 666 manifests/etcd.yaml", "^Repair: chmod 600 .*etcd.yaml$")]
     [InlineData("sed -i s/100m/2/ manifests/kube-scheduler.yaml", "^Upgrade: kube-scheduler resources$")]
-    public async Task A_manifest_that_was_changed_is_named_and_put_back(string script, string step)
+    public async Task A_file_that_was_changed_is_named_and_put_back(string script, string step)
     {
         var before = _host.Contents();
         Run(script);
@@ -103,6 +107,25 @@ public sealed class DamagedHostTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_repair_brings_no_setting_that_a_rollout_has_not_tried()
+    {
+        var before = _host.Contents();
+        Run("rm manifests/kube-scheduler.yaml ../../var/lib/kubelet/config.yaml");
+
+        await _host.Compare(_files.With("maxPods", "extraArgs")).Repair.RunAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(before, _host.Contents());
+    }
+
+    [Fact]
+    public void What_is_stored_for_nodes_that_join_is_compared_too()
+    {
+        _host.StoredKubelet += "\nmaxPods: 1\n";
+
+        Assert.Matches("kubelet-config", Assert.Single(_host.Plan(_file).Steps).Description);
+    }
+
+    [Fact]
     public void Only_builds_go_that_are_neither_used_nor_newer_nor_the_rollback()
     {
         Run(
@@ -110,7 +133,7 @@ public sealed class DamagedHostTests : IAsyncLifetime
             mkdir -p ../../opt/ballast/mine ../../usr/local/bin; cd ../../opt/ballast
             for v in 1.0 1.1 1.2 1.3 1.4 1.10; do mkdir $v; echo $v >$v/VERSION; touch $v/ballast; done
             ln -s "$PWD/1.1/ballast" ../../usr/local/bin/old
-            echo "ExecStart=$PWD/1.2/ballast" >../../etc/systemd/system/mine.service
+            echo "Environment=PATH=$PWD/1.2:/bin" >mine/unit; ln -s "$PWD/mine/unit" ../../etc/systemd/system/mine.service
             """
         );
         var (builds, folder) = (new InstalledBuilds(Paths), Paths.Root + InstalledBuilds.Folder);

@@ -6,6 +6,7 @@ using Ballast.Admin.Drift;
 using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Phases;
+using Ballast.Admin.Pki;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Setup.Rendering;
 using Ballast.Admin.Upgrades;
@@ -14,6 +15,7 @@ using Ballast.Apply.Plans;
 using Ballast.Apply.Tests.Plans;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Linux;
+using Ballast.Testing.Files;
 
 namespace Ballast.Apply.Tests.Rendering;
 
@@ -25,12 +27,14 @@ internal sealed class FolderHost : IDisposable
 {
     public const string Program = "/opt/ballast/2/ballast";
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly DirectoryInfo _folder = DataFolder.Create("ballast-host-");
 
-    public HostPaths Paths => new(_folder.Path);
+    public HostPaths Paths => new(_folder.FullName);
 
     /// <summary>The data of <c>kubeadm-config</c>.</summary>
     public Dictionary<string, string> Stored { get; private set; } = [];
+
+    public string? StoredKubelet { get; set; }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -43,12 +47,12 @@ internal sealed class FolderHost : IDisposable
         return host;
     }
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _folder.Delete(recursive: true);
 
     public HostComparison Compare(ClusterFile file, bool clusterAnswers = true)
     {
         var sent = JsonSerializer.Serialize(
-            HostDocuments.Of(file, file.Hosts[0], "cp1", clusterAnswers ? new() { Stored = Stored } : null)
+            HostDocuments.Of(file, file.Hosts[0], "cp1", clusterAnswers ? new() { Stored = Stored, StoredKubelet = StoredKubelet } : null)
         );
         var state = HostState.Read(Paths) with { KubeletProgram = Program, HasSystemd = true };
         return JsonSerializer.Deserialize<HostDocuments>(sent)!.On(Paths, state, Program, TimeProvider.System);
@@ -124,6 +128,8 @@ internal sealed class FolderHost : IDisposable
             new NoSteps(),
             TimeProvider.System
         );
+        if (file.EncryptSecrets)
+            EncryptionKeys.Ensure(Paths);
         string[] phases = ["certs", "kubeconfig", "kubeconfig/kubelet", "etcd", "control-plane", "load-balancer"];
         await HostPhases.RunAsync(
             [.. phases.Select(name => HostPhases.Find(HostPhases.Init, name)), new KubeProxyPhase()],
@@ -133,11 +139,11 @@ internal sealed class FolderHost : IDisposable
         context.Files.KubeletConfiguration(SharedKubeletConfiguration.Default(cluster));
         KubeletDaemon.KeepFlags(KubeletStartPhase.Daemon(context), Paths);
         AtomicFile.Write(Path.Combine(Paths.EtcdData, "member/wal/0.wal"), "", AtomicFile.Secret);
-        Stored = ClusterObjects.Stored(cluster);
+        (Stored, StoredKubelet) = (ClusterObjects.Stored(cluster), SharedKubeletConfiguration.Default(cluster));
         Write(Compare(file).Current, rendered => rendered.Kind == RenderedKind.Generated && rendered.Component != HostProxy.Component);
     }
 
-    private async Task RunAsync(StepAction action, ClusterFile file)
+    public async Task RunAsync(StepAction action, ClusterFile file)
     {
         var host = Compare(file);
         switch (action)
@@ -156,6 +162,7 @@ internal sealed class FolderHost : IDisposable
                 break;
             case StepAction.ConfigureKubelet:
                 Write(host.Wanted, rendered => rendered.Component == "kubelet");
+                StoredKubelet = SharedKubeletConfiguration.Default(host.Wanted.Cluster);
                 break;
             default:
                 Assert.Equal(StepAction.CleanUp, action);

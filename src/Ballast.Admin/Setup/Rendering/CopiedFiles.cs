@@ -20,6 +20,10 @@ public sealed class CopiedFiles(HostPaths paths)
     /// <summary>Whether somebody has changed it since it was copied.</summary>
     public bool IsEdited(string path) => Read().TryGetValue(path, out var copied) && HashOnHost(path) is { } hash && hash != copied;
 
+    /// <summary>Whether a copy with this hash would replace what somebody else has written.</summary>
+    public bool WouldOverwrite(string path, string hash) =>
+        HashOnHost(path) is { } present && present != hash && present != Read().GetValueOrDefault(path);
+
     public void Write(IEnumerable<HostFile> files)
     {
         var list = Read();

@@ -23,7 +23,11 @@ internal static class HostDifference
     public static IEnumerable<HostChange> OfUnit(string unit) =>
         Systemctl.Ask("is-enabled", unit) switch
         {
-            "masked" or "masked-runtime" => [new(ChangeKind.Kept, $"{unit} is masked, and stays so", unit)],
+            // An empty file counts as masked too, and is written again.
+            "masked" or "masked-runtime" when !FileChecks.IsMissing($"/etc/systemd/system/{unit}") =>
+            [
+                new(ChangeKind.Kept, $"{unit} is masked, and stays so", unit),
+            ],
             "enabled" when Systemctl.Ask("is-active", unit) is not ("inactive" or "failed") => [],
             _ => [new(ChangeKind.Disabled, $"enable {unit}", unit)],
         };

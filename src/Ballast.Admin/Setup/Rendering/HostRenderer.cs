@@ -36,7 +36,7 @@ public sealed class HostRenderer(HostSpec spec)
         new(
             [.. spec.Components.SelectMany(InputsOf), .. KubeletFiles(), .. UnitFiles(), .. spec.Components.Select(Manifest)],
             spec is { Kubelet: { } kubelet, State.HasSystemd: true } ? new SystemdUnit(kubelet).Enabled : [],
-            [.. spec.Components.SelectMany(CertificatesOf).Select(name => new RenderedCertificate(name, _cluster.SansOf(name)))]
+            [.. Certificates()]
         );
 
     /// <summary>Apart from the rest, because a host needs them before it has joined.</summary>
@@ -63,20 +63,19 @@ public sealed class HostRenderer(HostSpec spec)
             component
         );
 
+    internal IEnumerable<RenderedCertificate> Certificates() =>
+        spec.Components.SelectMany(CertificatesOf).Select(name => new RenderedCertificate(name, _cluster.SansOf(name)));
+
     /// <summary>The files that a component's manifest names.</summary>
-    internal IEnumerable<RenderedFile> InputsOf(string component) =>
-        component switch
-        {
-            "kube-apiserver" when _cluster.HasCisProfile =>
-            [
-                new(_paths.AuditPolicy, CisFiles.AuditPolicy, AtomicFile.Secret, RenderedKind.Default, component),
-            ],
-            HostProxy.Component when _cluster.ProxyConfiguration is { } text =>
-            [
-                new(_paths.ProxyConfig(text), text, AtomicFile.Public, Component: component),
-            ],
-            _ => [],
-        };
+    internal IEnumerable<RenderedFile> InputsOf(string component)
+    {
+        if (component == "kube-apiserver" && spec.State.HasAdmissionConfiguration)
+            yield return PodSecurityDefaults.FileOn(_paths);
+        if (component == "kube-apiserver" && _cluster.HasCisProfile)
+            yield return new(_paths.AuditPolicy, CisFiles.AuditPolicy, AtomicFile.Secret, RenderedKind.Default, component);
+        if (component == HostProxy.Component && _cluster.ProxyConfiguration is { } text)
+            yield return new(_paths.ProxyConfig(text), text, AtomicFile.Public, Component: component);
+    }
 
     internal IEnumerable<RenderedFile> KubeletFiles() =>
         spec.Kubelet is not { } kubelet

@@ -58,6 +58,13 @@ public sealed record HostState(string EtcdData)
                 .Components.Where(component => !FileChecks.IsMissing(paths.Manifest(component)))
                 .ToDictionary(component => component, component => File.ReadAllText(paths.Manifest(component))),
             KubeletConfiguration = FileChecks.IsMissing(paths.KubeletConfig) ? null : File.ReadAllText(paths.KubeletConfig),
+            // A file that is lost must not turn Pod Security off.
+            HasAdmissionConfiguration =
+                File.Exists(paths.AdmissionConfiguration)
+                || (
+                    HostManifests.Find(paths, "kube-apiserver") is { } pod
+                    && ManifestDifference.FlagOf(pod, "admission-control-config-file") == paths.AdmissionConfiguration
+                ),
             KubeletProgram = KubeletDaemon.ProcessOn(paths)?.Command() is [var program, ..] ? program : null,
         };
 }

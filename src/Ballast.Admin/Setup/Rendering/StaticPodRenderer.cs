@@ -3,7 +3,6 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Admin.Setup.Rendering;
@@ -35,7 +34,7 @@ public sealed class StaticPodRenderer(HostSpec spec)
         var old = ManifestDifference.Parse(current, _paths.Manifest(component));
         var wanted = WithAnnotationsOfOthers(Pod(component, old), old).Render();
         // A formatting difference is not a change and must not cause a restart.
-        return ManifestDifference.Fields(old, ManifestDifference.Parse(wanted)).Any() ? wanted : current;
+        return wanted != current && ManifestDifference.Fields(old, ManifestDifference.Parse(wanted)).Any() ? wanted : current;
     }
 
     /// <param name="members">Every member's name and peer URL, this one's included.</param>

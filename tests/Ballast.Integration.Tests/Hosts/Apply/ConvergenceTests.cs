@@ -73,7 +73,8 @@ public sealed class ConvergenceTests
         Assert.Matches("keeps crashing.*healthy again", await laptop.BallastAsync("apply", code: 1));
         Assert.Equal(before, await plane.MustAsync($"cat {Manifests}/* /etc/kubernetes/ballast/patches/*"));
 
-        await DescribeAsync(laptop, [plane], 1);
+        await DescribeAsync(laptop, [plane], 1, $"virtualAddress: {Laptop.VirtualAddress}");
+        Assert.DoesNotMatch("RemoveEndpoint", await laptop.ApplyAsync("--prune"));
         await laptop.MustAsync("echo 'nodeRegistration: {criSocket: /run/crio/crio.sock}' >>cluster.yaml");
         Assert.Matches("(?s)does not wholly match.*criSocket stays", await laptop.BallastAsync("apply", code: 3));
         laptop.Site.HasPassed = true;
