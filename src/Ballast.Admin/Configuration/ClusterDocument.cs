@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.ApiMachinery.Yaml;
-using Ballast.Client.Nodes;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.ClusterDns;
 using Ballast.ComponentBase.Configuration;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.Admin.Files;
-using Ballast.Client.Nodes;
 using Ballast.ComponentBase.ClusterDns;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Linux;

@@ -87,7 +87,7 @@ internal sealed class MemberJoin(EtcdClient etcd, Host host, EtcdManifestWriter 
                     + $"cluster, or its data is not in {host.Paths.EtcdData}; nothing was touched"
             )
             {
-                Hint = $"if this host is to start anew: ballast reset{host.Paths.Flags}",
+                Hint = $"if this host is to start anew: {ResetAdvice.For(host.Paths)}",
             };
         await _local.StopAsync(hint: null, cancel);
     }

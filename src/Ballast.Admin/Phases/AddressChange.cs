@@ -34,6 +34,9 @@ public sealed class AddressChange(Host host, ISteps steps, TimeProvider time)
             };
     }
 
+    /// <inheritdoc cref="CloneCheck.RefuseAsync"/>
+    public Task RefuseCloneAsync(bool isUnasked, CancellationToken cancel) => new CloneCheck(host).RefuseAsync(isUnasked, cancel);
+
     /// <exception cref="ClusterException">This is a control plane, or the machine does not have that address.</exception>
     public Task RunAsync(IPAddress address, CancellationToken cancel) =>
         steps.RunAsync(
@@ -104,7 +107,9 @@ public sealed class AddressChange(Host host, ISteps steps, TimeProvider time)
         if (HostIdentity.IsControlPlane(host.Paths) || File.Exists(host.Paths.Manifest("etcd")))
             throw new ClusterException($"the control plane {host.Name} cannot leave {host.Address}: etcd and its certificates name it")
             {
-                Hint = $"give the machine that address back; or run ballast reset --force{host.Paths.Flags}, and join again",
+                Hint =
+                    $"give the machine that address back. If the other control planes have a quorum without it, you can also "
+                    + $"{ResetAdvice.For(host.Paths, force: true)}, and join again",
             };
     }
 

@@ -55,7 +55,7 @@ public sealed class EtcdHostInit(Host host, string program, ISteps steps, TimePr
         if (host.Paths.IsWitness || HostIdentity.NodeName(host.Paths) is not null)
             throw new ClusterException("this host is a node or a witness already", 2)
             {
-                Hint = $"take it out first: ballast reset{host.Paths.Flags}",
+                Hint = $"take it out first: {ResetAdvice.For(host.Paths)}",
             };
         if (members.Count > 0 && Authority.Select(host.Paths.Pki).FirstOrDefault(file => !File.Exists(file)) is { } missing)
             throw new ClusterException($"{missing} is missing: all members need the same CA", 2)

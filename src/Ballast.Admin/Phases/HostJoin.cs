@@ -106,7 +106,7 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
         if (role is not null)
             throw new ClusterException($"this host is {role}, and cannot join in another role", 2)
             {
-                Hint = $"take it out first: ballast reset{host.Paths.Flags}",
+                Hint = $"take it out first: {ResetAdvice.For(host.Paths)}",
             };
     }
 

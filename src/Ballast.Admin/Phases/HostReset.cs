@@ -48,28 +48,50 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
     {
         if (IsClean && new HostProcesses(paths).List().Count == 0)
             return false;
+        if (await IsCloneAsync(cancel))
+            return await TakeOutAsync(force, isClone: true, cancel);
         return await ChangeLock.HoldWhereAnsweredAsync(
             Kubeconfig ?? paths.Kubeconfig("admin.conf"),
             "ballast reset",
             steps,
             time,
-            () => TakeOutAsync(force, cancel),
+            () => TakeOutAsync(force, isClone: false, cancel),
             cancel,
             UntilOthersAreDone
         );
     }
 
-    private async Task<bool> TakeOutAsync(bool force, CancellationToken cancel)
+    /// <summary>A host below a root folder may have its address in another network namespace.</summary>
+    private async Task<bool> IsCloneAsync(CancellationToken cancel)
+    {
+        if (
+            paths.Root != "/"
+            || HostIdentity.Address(paths) is not { } address
+            || HostIdentity.Name(paths) is not { } name
+            || !await new CloneCheck(new(name, address, paths)).IsCloneAsync(cancel)
+        )
+            return false;
+        steps.Warn($"this machine seems to be a clone of {name} at {address}, so the cluster is left as it is");
+        return true;
+    }
+
+    /// <param name="isClone">The member, the certificate and the Node are then the original's.</param>
+    private async Task<bool> TakeOutAsync(bool force, bool isClone, CancellationToken cancel)
     {
         var processes = new HostProcesses(paths);
         using var api =
             Kubeconfig is not null || File.Exists(paths.Kubeconfig("admin.conf"))
                 ? ClientFactory.Create(Kubeconfig ?? paths.Kubeconfig("admin.conf"), "ballast")
                 : null;
-        if ((api is not null || paths.RunsOnlyEtcd) && EtcdFlag("--name") is { } member)
+        if (!isClone && (api is not null || paths.RunsOnlyEtcd) && EtcdFlag("--name") is { } member)
             await steps.RunAsync("Leave the etcd quorum", token => LeaveQuorumAsync(api, member, force, token), cancel);
         var mayPodsRun = !await RemovePodsAsync(force && !LeavesNodeToCaller, cancel);
-        if (api is null && !LeavesNodeToCaller && processes.List().Any(p => p.Component == LoadBalancers.HostBalancer.Component))
+        if (
+            !isClone
+            && api is null
+            && !LeavesNodeToCaller
+            && processes.List().Any(p => p.Component == LoadBalancers.HostBalancer.Component)
+        )
             await steps.RunAsync("Revoke the node's certificate", RevokeAsync, cancel);
         await steps.RunAsync(
             "Stop the kubelet and everything it runs",
@@ -93,7 +115,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         )
             steps.Warn($"the nftables table {LocalnetRule.Table} stays: {kept}");
         new HostBird(paths).CleanUp();
-        if (!mayPodsRun && !LeavesNodeToCaller)
+        if (!isClone && !mayPodsRun && !LeavesNodeToCaller)
             await steps.RunAsync("Remove the node", token => RemoveNodeAsync(api, token), cancel);
         if (mayPodsRun)
             AtomicFile.Write(paths.AbandonedPods, "", AtomicFile.Public);
@@ -165,7 +187,9 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
             )
                 throw new ClusterException(refusal)
                 {
-                    Hint = "repair the other members first; if the rest of the cluster is gone for good: ballast reset --force",
+                    Hint =
+                        $"repair the other members first; "
+                        + $"if the rest of the cluster is gone for good: {ResetAdvice.For(paths, force: true)}",
                 };
             await StopApiServerAsync(cancel);
             await membership.RemoveAsync(leaving.Id, cancel, force);
@@ -180,7 +204,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         {
             throw new ClusterException($"etcd cannot remove the member {member}: {unreachable.ApiMessage}")
             {
-                Hint = "if the rest of the cluster is gone for good: ballast reset --force",
+                Hint = $"if the rest of the cluster is gone for good: {ResetAdvice.For(paths, force: true)}",
             };
         }
     }

@@ -15,7 +15,6 @@ namespace Ballast.Admin.Phases;
 internal sealed class JoiningIdentity(Host host, HostConfiguration settings, ISteps steps)
 {
     private const string Check = "NodeName";
-    private const int KubeletPort = 10250;
 
     private string Credentials => host.Paths.Kubeconfig(host.Paths.IsWitness ? "admin.conf" : "kubelet.conf");
 
@@ -53,7 +52,7 @@ internal sealed class JoiningIdentity(Host host, HostConfiguration settings, ISt
         if (EarlierOn(host.Paths) is not { } earlier)
             return false;
         // A cloned disk has the node's files too, but then the original still answers.
-        return AddressChange.IsOfThisMachine(earlier.Address) || !await ListeningPort.AnswersAsync(earlier.Address, KubeletPort, cancel);
+        return !await new CloneCheck(earlier).IsCloneAsync(cancel);
     }
 
     /// <summary>A cluster that was made anew has the endpoint of the old one, but not its CA.</summary>
@@ -64,12 +63,12 @@ internal sealed class JoiningIdentity(Host host, HostConfiguration settings, ISt
         if (EmbeddedCredentials.Read(Credentials) is { } kept && !PemText.Blocks(kept.CaPem).Intersect(PemText.Blocks(cluster.CaPem)).Any())
             throw new ClusterException($"{Credentials} belongs to another cluster: it does not trust the CA of {cluster.Server}")
             {
-                Hint = $"take this host out of that one first: ballast reset{host.Paths.Flags}",
+                Hint = $"take this host out of that one first: {ResetAdvice.For(host.Paths)}",
             };
         if (HostIdentity.Name(host.Paths) is { } name && name != host.Name)
             throw new ClusterException($"this host has joined as {name}, so it cannot join as {host.Name}", 2)
             {
-                Hint = $"add --node-name {name}; or take it out first: ballast reset{host.Paths.Flags}",
+                Hint = $"add --node-name {name}; or take it out first: {ResetAdvice.For(host.Paths)}",
             };
     }
 }

@@ -54,7 +54,7 @@ internal sealed class MachineRuntime(HostPaths paths, ISteps steps)
         if (settings.Runtime is { } asked && asked != kept.Runtime)
             throw new ClusterException($"this host was set up with --runtime {$"{kept.Runtime}".ToLowerInvariant()}", 2)
             {
-                Hint = $"leave out --runtime, or take the host out first: ballast reset{paths.Flags}",
+                Hint = $"leave out --runtime, or take the host out first: {ResetAdvice.For(paths)}",
             };
         return kept;
     }

@@ -1,3 +1,4 @@
+using Ballast.Admin.EtcdQuorum;
 using Ballast.Etcd;
 
 namespace Ballast.Admin.Status;
@@ -9,6 +10,9 @@ namespace Ballast.Admin.Status;
 public sealed record EtcdSurvey(IReadOnlyList<EtcdMemberStatus> Voters, IReadOnlyList<string> Learners, bool IsConfirmed)
 {
     private IReadOnlyDictionary<string, EtcdSyncs> Disks { get; init; } = new Dictionary<string, EtcdSyncs>();
+
+    /// <inheritdoc cref="EtcdHistory.Split"/>
+    private string? Split { get; init; }
 
     /// <summary>Null unless reads are slow.</summary>
     private TimeSpan? Delay { get; init; }
@@ -47,7 +51,12 @@ public sealed record EtcdSurvey(IReadOnlyList<EtcdMemberStatus> Voters, IReadOnl
         {
             Disks = await disks,
             Delay = await delay,
+            Split =
+                all.Count(m => m.Leader) < 2 ? null : EtcdHistory.Split(await Task.WhenAll(all.Where(m => m.Healthy).Select(HistoryAsync))),
         };
+
+        async Task<(string, EtcdHistory?)> HistoryAsync(EtcdMemberStatus member) =>
+            (member.Name, await EtcdHistory.AskAsync(etcd, new(member.Endpoint), cancel));
 
         Task<EtcdMemberStatus> AskAsync(EtcdMember member) =>
             member.ClientUrls.Count == 0
@@ -61,6 +70,12 @@ public sealed record EtcdSurvey(IReadOnlyList<EtcdMemberStatus> Voters, IReadOnl
     public IEnumerable<HostProblem> Problems(IEnumerable<string> hosts, string flags)
     {
         var list = $"ballast etcd member list{flags}";
+        if (Split is { } sides)
+            yield return new("", EtcdHistory.SplitSummary, sides, EtcdHistory.SplitRemedy)
+            {
+                Check = HealthChecks.Quorum,
+                IsCritical = true,
+            };
         foreach (var learner in Learners)
             yield return new(learner, $"the etcd member {learner} has no vote", "it is a learner: a join is under way, or has died", list);
         foreach (var host in hosts.Where(h => IsConfirmed && !Learners.Contains(h) && Voters.All(m => m.Name != h)))

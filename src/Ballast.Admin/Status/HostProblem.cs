@@ -8,9 +8,11 @@ public sealed record HostProblem(string Host, string Summary, string Evidence, s
 {
     internal string Check { get; init; } = HealthChecks.Nodes;
 
+    internal bool IsCritical { get; init; }
+
     internal bool HasLostPeering { get; init; }
 
-    public Problem AsProblem() => new(Check, Summary, Evidence, Command);
+    public Problem AsProblem() => new(Check, Summary, Evidence, Command) { IsCritical = IsCritical };
 
     public override string ToString() => AsProblem().Sentence;
 }

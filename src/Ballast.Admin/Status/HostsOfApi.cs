@@ -2,6 +2,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Phases;
 using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.Client.Nodes;
@@ -25,6 +26,8 @@ internal sealed class HostsOfApi : IStatusSource
     public HostsOfApi(HostPaths paths, TimeProvider time)
     {
         (_host, _time) = (HostIdentity.Read(paths), time);
+        if (CloneCheck.VerdictOn(paths) is { } verdict)
+            throw new ClusterException(verdict) { Hint = ResetAdvice.For(paths) };
         if (!HostIdentity.IsControlPlane(paths))
             throw new ClusterException($"{_host.Name} is not a control plane: only control planes know the whole cluster", 2);
     }

@@ -1,5 +1,6 @@
 using Ballast.Admin.Certificates;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Phases;
 
 namespace Ballast.Admin.Status;
 
@@ -21,6 +22,10 @@ internal static class LocalProblems
         var peerings = Task.WhenAll(hosts.Select(h => BgpProblems.OfAsync(h.Name, h.Paths, flags, cancel)));
         return
         [
+            .. from host in hosts
+            let verdict = CloneCheck.VerdictOn(host.Paths)
+            where verdict is not null
+            select new HostProblem(host.Name, $"{host.Name} starts no pod", verdict, ResetAdvice.For(host.Paths)),
             .. (await peerings).SelectMany(problems => problems),
             .. (await Task.WhenAll(daemons)).OfType<HostProblem>(),
             .. Disks(hosts),

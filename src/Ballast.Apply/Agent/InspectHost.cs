@@ -1,9 +1,8 @@
 using System.Net;
-using Ballast.Admin;
 using Ballast.Admin.ApiEndpoints;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases;
 using Ballast.Admin.Prerequisites;
@@ -54,14 +53,19 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
             Problems = problems,
             MissingExtraPackages = IsNode ? MachinePackages.MissingOf(ExtraPackages.Except(packages)) : [],
             StaleFiles = stale,
-            Warnings = [.. stale.Where(copies.IsEdited).Select(file => $"{file} has been edited, and is replaced")],
+            Warnings =
+            [
+                .. Files
+                    .Where(file => copies.WouldOverwrite(file.Path, file.Text))
+                    .Select(file => $"{file.Path} is replaced, with any edits that it has"),
+            ],
             Backups = BackupsOf(paths),
             Etcd = EtcdFacts.On(paths),
         };
         if (facts.HasAddress)
             facts = facts with { Monitoring = await MonitoringAsync(host, agent, cancel) };
         if (facts is { HasAddress: true, IsFinished: true })
-            facts = facts with { IsStopped = kubelet is null };
+            facts = facts with { IsStopped = kubelet is null, EtcdHistory = await EtcdHistory.OnAsync(host, agent.Time, cancel) };
         else if (facts.HasAddress)
             facts = await CheckedAsync(facts, host, cluster, agent, cancel);
 

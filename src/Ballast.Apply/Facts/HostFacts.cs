@@ -1,4 +1,5 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases.Preflight;
@@ -56,6 +57,9 @@ internal sealed record HostFacts
     public BackupSetup? Backups { get; init; }
 
     public EtcdFacts Etcd { get; init; } = new([], HasMember: false, HasCaKey: false);
+
+    /// <summary>Null unless it has a member with a leader.</summary>
+    public EtcdHistory? EtcdHistory { get; init; }
 
     public MonitoringFacts Monitoring { get; init; } = new();
 

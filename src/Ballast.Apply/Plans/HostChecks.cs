@@ -1,4 +1,6 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.EtcdQuorum;
+using Ballast.Admin.Hosts;
 using Ballast.Apply.Facts;
 
 namespace Ballast.Apply.Plans;
@@ -10,7 +12,9 @@ internal sealed class HostChecks(Survey survey, Roster roster)
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
 
     public IEnumerable<string> Problems() =>
-        [.. survey.Hosts.SelectMany(host => Of(host).Select(problem => $"{host.Name}: {problem}")), .. SameNames(), .. OfCluster()];
+        Split() is { } split
+            ? [split]
+            : [.. survey.Hosts.SelectMany(host => Of(host).Select(problem => $"{host.Name}: {problem}")), .. SameNames(), .. OfCluster()];
 
     public static string Word(ClusterFileRole role) =>
         role switch
@@ -36,7 +40,8 @@ internal sealed class HostChecks(Survey survey, Roster roster)
 
     public string? Foreign(SurveyedHost host, HostFacts facts)
     {
-        const string Reset = "to take it out of that one, run on it: ballast reset";
+        var hasDataOrKeys = facts.Etcd.HasMember || facts.Etcd.HasCaKey || facts.Setup?.Role == ClusterFileRole.ControlPlane;
+        var reset = $"to take it out of that one, on it: {ResetAdvice.For(hasDataOrKeys)}";
         if (facts.Authorities.Count == 0 || survey.ClusterError is not null)
             return null;
         var begun = survey
@@ -50,12 +55,12 @@ internal sealed class HostChecks(Survey survey, Roster roster)
                     + "then ballast reset --force";
         if ((survey.Cluster?.Authorities ?? survey.Restore?.Authorities ?? begun?.Facts!.Authorities) is not { } own)
             return "it belongs to a cluster none of whose control planes is in the file; to bring that back from a backup, use "
-                + $"--restore-from; {Reset}";
+                + $"--restore-from; {reset}";
         if (!own.Intersect(facts.Authorities).Any())
-            return $"it belongs to another cluster, with another CA; {Reset}";
+            return $"it belongs to another cluster, with another CA; {reset}";
         // A worker may outlive all control planes. A member of the old etcd must not.
         return survey is { Cluster: null, Restore: not null } && host != begun && host.Role != ClusterFileRole.Worker
-            ? "it is left from the cluster that is being restored; run on it: ballast reset --force"
+            ? $"it is left from the cluster that is being restored; on it: {ResetAdvice.For(hasDataOrKeys, force: true)}"
             : null;
     }
 
@@ -97,6 +102,8 @@ internal sealed class HostChecks(Survey survey, Roster roster)
 
     public IEnumerable<string> OfCluster()
     {
+        if (Split() is { } split)
+            return [split];
         if (survey.ClusterError is { } error)
             return [$"no control plane can describe the cluster ({error}); if etcd has lost its quorum: ballast etcd recover"];
         if (survey.Cluster is not { } cluster)
@@ -107,6 +114,17 @@ internal sealed class HostChecks(Survey survey, Roster roster)
             return [$"{backup.Name} is not a backup of the cluster that these hosts belong to: restore it onto empty machines"];
         return cluster.Problems;
     }
+
+    /// <summary>All other facts then depend on who has answered. A host of another cluster is refused as that.</summary>
+    private string? Split() =>
+        EtcdHistory.Split(
+            survey
+                .Hosts.Where(host => host.Facts?.Authorities.Intersect(survey.Cluster?.Authorities ?? []).Any() == true)
+                .Select(host => (host.Name, host.Facts!.EtcdHistory))
+        )
+            is { } sides
+            ? $"{EtcdHistory.SplitSummary} ({sides}): {EtcdHistory.SplitRemedy}"
+            : null;
 
     private IEnumerable<string> OfNewCluster()
     {

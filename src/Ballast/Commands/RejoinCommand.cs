@@ -37,6 +37,7 @@ internal static class RejoinCommand
                     return 0;
                 var host = HostIdentity.Read(paths);
                 var change = new AddressChange(host, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
+                await change.RefuseCloneAsync(isUnasked: isSupervisor, cancel);
                 var wanted =
                     result.GetValue(address) is { } text ? Parse(text)
                     : change.IsNeeded ? change.Successor()

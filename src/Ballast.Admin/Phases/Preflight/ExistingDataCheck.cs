@@ -20,7 +20,8 @@ internal sealed class ExistingDataCheck : IPreflightCheck
                 new(
                     "Address",
                     true,
-                    $"this host was set up at {earlier.Address}, not at {context.Host.Address}: use that address, or run ballast reset"
+                    $"this host was set up at {earlier.Address}, not at {context.Host.Address}: "
+                        + $"use that address, or {ResetAdvice.For(context.Paths)}"
                 ),
             ]);
         var data = context.Paths.EtcdData;
@@ -29,7 +30,7 @@ internal sealed class ExistingDataCheck : IPreflightCheck
                 new(
                     "DirAvailable--var-lib-etcd",
                     true,
-                    $"{data} is not empty, but this host has no etcd member: move its content away, or run ballast reset"
+                    $"{data} is not empty, but this host has no etcd member: move its content away, or {ResetAdvice.For(context.Paths)}"
                 )
             );
         foreach (var file in new[] { "admin.conf", "kubelet.conf" }.Select(context.Paths.Kubeconfig).Where(File.Exists))
@@ -39,7 +40,7 @@ internal sealed class ExistingDataCheck : IPreflightCheck
                     new(
                         $"FileAvailable--etc-kubernetes-{Path.GetFileName(file)}",
                         true,
-                        $"{file} belongs to another cluster, not to {context.Cluster.Server}: run ballast reset first"
+                        $"{file} belongs to another cluster, not to {context.Cluster.Server}: {ResetAdvice.For(context.Paths)}"
                     )
                 );
         }

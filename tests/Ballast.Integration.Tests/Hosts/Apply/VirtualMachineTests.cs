@@ -1,0 +1,93 @@
+using Ballast.Integration.Tests.Clusters;
+using Ballast.Integration.Tests.Hosts.Platforms;
+
+namespace Ballast.Integration.Tests.Hosts.Apply;
+
+/// <summary>Machines are cloned, and reverted to a snapshot.</summary>
+[Trait("Category", "Long")]
+public sealed class VirtualMachineTests
+{
+    private const string Nodes = "get nodes -o 'jsonpath={range .items[*]}{.metadata.uid} {.status.addresses[0].address} {end}'";
+
+    [Fact]
+    public async Task A_clone_takes_nothing_from_its_original_and_a_moved_worker_returns()
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 w1 cp2 w2");
+        var (worker, spare) = (machines[1], machines[3]);
+        await laptop.DescribeAsync(machines[..2], "backups: {enabled: false}");
+        await laptop.ApplyAsync();
+        var before = await laptop.KubectlAsync(Nodes);
+
+        foreach (var (original, clone) in machines.Zip(machines[2..]))
+        {
+            await CloneAsync(laptop, original, clone);
+            await clone.MustAsync("systemctl start kubelet");
+            await TestCluster.EventuallyAsync(
+                async () => (await clone.RunAsync($"journalctl | grep -q 'is a clone of {original.Name}'")).Code == 0,
+                Laptop.Timeout,
+                "it says why"
+            );
+            Assert.Equal("", await clone.MustAsync("pgrep -l 'etcd|load-balancer|kube-proxy|shim' || true"));
+            Assert.Matches($"is a clone of {original.Name}", (await clone.RunAsync("ballast status 2>&1")).Output);
+            Assert.Equal(1, (await clone.RunAsync($"ballast rejoin --address {clone.Address}")).Code);
+            await clone.MustAsync("ballast reset --yes");
+            Assert.Equal(before, await laptop.KubectlAsync(Nodes));
+        }
+        Assert.Equal("", await laptop.ApplyAsync());
+
+        await CloneAsync(laptop, worker, spare);
+        await worker.SwitchOffAsync();
+        await spare.MustAsync("systemctl start kubelet");
+        await laptop.KubectlAsync($"wait node/w1 --for 'jsonpath={{.status.addresses[0].address}}={spare.Address}' --timeout 2m");
+        laptop.Site.HasPassed = true;
+    }
+
+    [Fact]
+    public async Task Two_histories_of_etcd_are_named_and_the_reverted_host_can_join_again()
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 cp2 cp3");
+        var (first, more) = (machines[0], $"virtualAddress: {Laptop.VirtualAddress}\nbackups: {{enabled: false}}");
+        await laptop.DescribeAsync([first], more);
+        await laptop.ApplyAsync();
+        await first.MustAsync("pkill -STOP -x etcd; cp -a /var/lib/etcd /var/lib/snapshot; pkill -CONT -x etcd");
+        await laptop.DescribeAsync(machines, more);
+        await laptop.ApplyAsync();
+        await laptop.KubectlAsync("create configmap since");
+
+        // It crashes if it hears the others before it has elected itself.
+        await first.MustAsync(
+            """
+            nft 'add table ip late; add chain ip late peers { type filter hook input priority 0; }'
+            nft add rule ip late peers tcp dport 2380 drop
+            systemctl stop ballast-host; rm -r /var/lib/etcd; mv /var/lib/snapshot /var/lib/etcd; systemctl start kubelet
+            """
+        );
+
+        const string Sides = @"two histories.*cp1 at revision \d+; cp2, cp3 at revision";
+        await TestCluster.EventuallyAsync(
+            async () =>
+                System.Text.RegularExpressions.Regex.IsMatch((await laptop.RunAsync("ballast status -f cluster.yaml")).Output, Sides),
+            Laptop.Timeout,
+            "status names both sides"
+        );
+        Assert.Matches(Sides, await laptop.BallastAsync("apply --prune", code: 1));
+        Assert.Matches("two histories", await laptop.BallastAsync("doctor", code: 3));
+        await first.SwitchOffAsync();
+        await laptop.WipeAsync(first);
+        await laptop.ApplyAsync();
+        await laptop.KubectlAsync("get configmap since");
+        laptop.Site.HasPassed = true;
+    }
+
+    /// <summary>All of Ballast's that is on the disk.</summary>
+    private static async Task CloneAsync(SshDatacenter laptop, DebianMachine original, DebianMachine clone)
+    {
+        await original.MustAsync(
+            "cd /; tar -cf /srv/disk.tar opt usr/bin/ballast etc/kubernetes etc/systemd/system var/lib/kubelet var/lib/etcd || [ $? = 1 ]"
+        );
+        await laptop.MustAsync($"mv {original.PathOf("/srv/disk.tar")} {clone.PathOf("/srv")}");
+        await clone.MustAsync("tar -xf /srv/disk.tar -C /; systemctl daemon-reload; ballast install-packages nftables conntrack");
+    }
+}
