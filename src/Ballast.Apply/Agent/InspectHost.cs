@@ -1,5 +1,4 @@
 using System.Net;
-using Ballast.Admin.ApiEndpoints;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
