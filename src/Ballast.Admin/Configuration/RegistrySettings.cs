@@ -90,9 +90,9 @@ public sealed record RegistrySettings(string Name)
         yield return new($"{Folder}/hosts.toml", string.Join('\n', tables), AtomicFile.Public);
     }
 
-    /// <summary>containerd adds <c>/v2</c> to any path that does not end with it.</summary>
+    /// <summary>containerd adds <c>/v2</c> to any path that does not end with it, also to one that begins with it.</summary>
     private static string OverridePath(string url) =>
-        new Uri(url).AbsolutePath.TrimEnd('/').Contains("/v2/", StringComparison.Ordinal) ? "override_path = true\n" : "";
+        new Uri(url).AbsolutePath.TrimEnd('/').StartsWith("/v2/", StringComparison.Ordinal) ? "override_path = true\n" : "";
 
     private JsonNode? Login() =>
         new JsonObject

@@ -32,6 +32,14 @@ internal sealed class CertificateDifference(RenderedCertificate rendered, HostSp
     /// <summary>Null if there is none.</summary>
     public HostChange? Find()
     {
+        // Our own links are relative. This one may lead to a disk that is not mounted yet.
+        if (
+            Files.FirstOrDefault(file =>
+                Path.IsPathRooted(new FileInfo(file).LinkTarget) && !File.ResolveLinkTarget(file, returnFinalTarget: true)!.Exists
+            ) is
+            { } link
+        )
+            return new(ChangeKind.Held, $"{link} is a link that leads nowhere: mend it, or delete it to get a new certificate", link);
         var (more, surplus) = IsMissing ? ([], []) : Names();
         if (!IsMissing && more.Count + surplus.Count == 0)
             return null;

@@ -145,6 +145,7 @@ public sealed class ChangedHostTests : IDisposable
     [InlineData("v2/hub", true)]
     [InlineData("v2/", false)]
     [InlineData("hub", false)]
+    [InlineData("api/v2/hub", false)]
     public void A_mirror_keeps_a_path_below_its_API(string path, bool overrides) =>
         Assert.Equal(
             overrides,

@@ -118,6 +118,15 @@ public sealed class DamagedHostTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_link_to_a_key_that_is_not_mounted_stays()
+    {
+        Run("ln -sf $PWD/unmounted/key pki/apiserver.key");
+
+        Assert.Matches("link that leads nowhere", await _host.ApplyAsync(_file));
+        Assert.NotNull(new FileInfo(Paths.Pki("apiserver.key")).LinkTarget);
+    }
+
+    [Fact]
     public void What_is_stored_for_nodes_that_join_is_compared_too()
     {
         _host.StoredKubelet += "\nmaxPods: 1\n";
