@@ -1,3 +1,5 @@
+using Ballast.ComponentBase.Health;
+
 namespace Ballast.Etcd;
 
 /// <summary>
@@ -35,6 +37,9 @@ public sealed class EtcdClient : IDisposable
     public IReadOnlyList<Uri> Endpoints { get; }
 
     public IKeyValues KeyValues { get; }
+
+    /// <summary>The last answer to <see cref="IKeyValues.CurrentRevisionAsync"/>; null for a store in this process.</summary>
+    public StoreRevision? LastRevision => (KeyValues as KeyValueCalls)?.LastRevision;
 
     public IWatches Watches { get; }
 

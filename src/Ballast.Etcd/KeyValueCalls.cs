@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Health;
 using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;
@@ -9,6 +10,8 @@ internal sealed class KeyValueCalls(Calls calls) : IKeyValues
 {
     /// <summary>A key outside every prefix in use; only the response's revision is of interest.</summary>
     internal static readonly RangeRequest RevisionProbe = new() { Key = ByteString.CopyFromUtf8("\0ballast"), CountOnly = true };
+
+    public StoreRevision? LastRevision { get; private set; }
 
     public async Task<EtcdKeyValue?> GetAsync(string key, CancellationToken cancel, bool serializable)
     {
@@ -45,6 +48,7 @@ internal sealed class KeyValueCalls(Calls calls) : IKeyValues
         var response = await calls
             .ReadSoonAsync((invoker, o) => new KV.KVClient(invoker).RangeAsync(RevisionProbe, o), cancel)
             .ConfigureAwait(false);
+        LastRevision = new(response.Header.ClusterId, response.Header.Revision);
         return response.Header.Revision;
     }
 

@@ -23,6 +23,9 @@ public interface IMembers
     /// <summary>Gives a learner its vote; refused until it has caught up.</summary>
     Task PromoteAsync(ulong id, CancellationToken cancel);
 
+    /// <summary>Tells the others where a member is now.</summary>
+    Task UpdateAsync(ulong id, string peerUrl, CancellationToken cancel);
+
     Task RemoveAsync(ulong id, CancellationToken cancel);
 }
 
@@ -47,6 +50,13 @@ internal sealed class MemberCalls(Calls calls) : IMembers
     public Task PromoteAsync(ulong id, CancellationToken cancel) =>
         calls.WriteAsync(
             (invoker, o) => new Cluster.ClusterClient(invoker).MemberPromoteAsync(new MemberPromoteRequest { ID = id }, o),
+            cancel
+        );
+
+    public Task UpdateAsync(ulong id, string peerUrl, CancellationToken cancel) =>
+        calls.WriteAsync(
+            (invoker, o) =>
+                new Cluster.ClusterClient(invoker).MemberUpdateAsync(new MemberUpdateRequest { ID = id, PeerURLs = { peerUrl } }, o),
             cancel
         );
 

@@ -55,7 +55,8 @@ public sealed class ApiLoadBalancer : IDisposable
         var metrics = new LoadBalancerMetrics(registry, _pool);
         _departure = new(_pool, trust, time, logs.CreateLogger<Departure>());
         var policy = new LeastConnectionsPolicy();
-        _probe = new ReadyzProbe(trust, time);
+        var history = new HistoryGuard(_pool, time);
+        _probe = new ReadyzProbe(trust, time) { History = history };
         _health = new HealthMonitor(
             _pool,
             _probe,
@@ -90,7 +91,10 @@ public sealed class ApiLoadBalancer : IDisposable
                 state,
                 time,
                 logs.CreateLogger<EndpointsFollower>()
-            );
+            )
+            {
+                History = history,
+            };
         if (trust.IsRenewable)
             _renew = stop =>
                 KubeconfigRotation.RunAsync(options.Kubeconfig, Reachable(Endpoint), time, logs.CreateLogger<KubeconfigRotation>(), stop);

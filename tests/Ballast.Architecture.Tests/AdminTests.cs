@@ -35,6 +35,7 @@ public sealed class AdminTests
         "ApiEndpoints",
         "Adoption",
         "Drift",
+        "Moves",
     ];
 
     private static readonly string[] Backups =

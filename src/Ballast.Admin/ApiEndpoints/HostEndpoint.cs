@@ -24,7 +24,7 @@ public sealed class HostEndpoint(Host host, ClusterConfiguration cluster, string
 {
     private static readonly string[] BalancerFlags = ["backends", "vip", "vip-endpoint", "bird-socket"];
 
-    private readonly EndpointCertificate _certificate = new(host, time);
+    private readonly ServerCertificate _certificate = new("apiserver", host, time);
 
     private bool IsControlPlane => HostIdentity.IsControlPlane(host.Paths);
 

@@ -7,7 +7,7 @@ using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Admin.HostSets;
 
-/// <summary>The local control plane, while etcd gets other data.</summary>
+/// <summary>The local control plane, while it gets other data, keys or addresses.</summary>
 public sealed class RestoredControlPlane(Host host, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
@@ -43,15 +43,7 @@ public sealed class RestoredControlPlane(Host host, TimeProvider time)
             "Wait for the API server",
             async token =>
             {
-                using var http = Readyz.TrustingClient(Paths.Pki("ca.crt"));
-                var readyz = new Uri($"https://{new IPEndPoint(host.Address, ApiServerPort.On(host.Paths))}/readyz");
-                if (!await new Poll(PollEvery, Timeout, time).UntilAsync(() => Readyz.AnswersAsync(http, readyz, token), token))
-                    throw new ClusterException(
-                        $"etcd runs, but the API server of {host.Name} is not ready after {Timeout.TotalSeconds:0} s"
-                    )
-                    {
-                        Hint = $"check its log below {Paths.Logs}/pods, and {Paths.LogHint("kubelet")}",
-                    };
+                await AwaitApiServerAsync(token);
                 return "";
             },
             cancel
@@ -68,5 +60,16 @@ public sealed class RestoredControlPlane(Host host, TimeProvider time)
                 }),
             cancel
         );
+    }
+
+    internal async Task AwaitApiServerAsync(CancellationToken cancel)
+    {
+        using var http = Readyz.TrustingClient(Paths.Pki("ca.crt"));
+        var readyz = new Uri($"https://{new IPEndPoint(host.Address, ApiServerPort.On(host.Paths))}/readyz");
+        if (!await new Poll(PollEvery, Timeout, time).UntilAsync(() => Readyz.AnswersAsync(http, readyz, cancel), cancel))
+            throw new ClusterException($"the API server of {host.Name} is not ready after {Timeout.TotalSeconds:0} s")
+            {
+                Hint = $"check its log below {Paths.Logs}/pods, and {Paths.LogHint("kubelet")}",
+            };
     }
 }

@@ -78,6 +78,13 @@ public sealed class SystemdUnit(Daemon daemon)
         Systemctl.MustRun("restart", Name);
     }
 
+    /// <summary>Starts the host's daemons as their units have them, whichever build wrote those.</summary>
+    internal static void StartAll()
+    {
+        Systemctl.MustRun("daemon-reload");
+        Systemctl.MustRun(["start", .. Installed]);
+    }
+
     /// <summary>Stops the host's daemons until the next explicit start or reboot.</summary>
     public static void StopAll() => Systemctl.MustRun(["stop", .. Installed]);
 
@@ -95,7 +102,7 @@ public sealed class SystemdUnit(Daemon daemon)
         Systemctl.MustRun("daemon-reload");
     }
 
-    private static string FileOf(string unit) => $"/etc/systemd/system/{unit}.service";
+    internal static string FileOf(string unit) => $"/etc/systemd/system/{unit}.service";
 
     private void Write()
     {

@@ -105,11 +105,11 @@ public sealed class AddressChange(Host host, ISteps steps, TimeProvider time)
     private void RefuseControlPlane()
     {
         if (HostIdentity.IsControlPlane(host.Paths) || File.Exists(host.Paths.Manifest("etcd")))
-            throw new ClusterException($"the control plane {host.Name} cannot leave {host.Address}: etcd and its certificates name it")
+            throw new ClusterException(
+                $"the control plane {host.Name} cannot leave {host.Address} by itself: etcd and its certificates name it"
+            )
             {
-                Hint =
-                    $"give the machine that address back. If the other control planes have a quorum without it, you can also "
-                    + $"{ResetAdvice.For(host.Paths, force: true)}, and join again",
+                Hint = "give the machine that address back, or write its new one into the cluster file and run ballast apply",
             };
     }
 

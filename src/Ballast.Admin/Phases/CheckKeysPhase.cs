@@ -1,4 +1,5 @@
 using Ballast.Admin.Certificates.Rotation;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
 using Ballast.Client;
 
@@ -24,7 +25,8 @@ internal sealed class CheckKeysPhase : IPhase
             ? ""
             : throw new ClusterException($"{context.Paths.Pki("sa.pub")} lacks the key that the cluster signs tokens with")
             {
-                Hint = "if it is from before a rotation, run ballast reset here, and join again",
+                Hint =
+                    $"ballast status -f FILE names a control plane with old keys. If it is this one, {ResetAdvice.For(context.Paths)}, and join again",
             };
     }
 }

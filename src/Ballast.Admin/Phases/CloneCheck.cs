@@ -25,7 +25,12 @@ internal sealed class CloneCheck(Host host)
 
     /// <summary>Whether the machine has lost its address, and the original runs there or has done so.</summary>
     public async Task<bool> IsCloneAsync(CancellationToken cancel) =>
-        !AddressChange.IsOfThisMachine(host.Address) && (VerdictOn(host.Paths) is not null || await AskAsync(cancel) != Original.Gone);
+        !AddressChange.IsOfThisMachine(host.Address) && (VerdictOn(host.Paths) is not null || await MayRunAsync(cancel));
+
+    /// <summary>Whether the host may still run at its address, be that on this machine or on another.</summary>
+    public async Task<bool> MayRunAsync(CancellationToken cancel) => await AskAsync(cancel) != Original.Gone;
+
+    public static void Forget(HostPaths paths) => AtomicFile.Delete(RecordOn(paths));
 
     /// <param name="isUnasked">Only an administrator can say that an original which has answered before is gone for good.</param>
     /// <exception cref="ClusterException">The name is, or may be, another machine's.</exception>
@@ -50,7 +55,7 @@ internal sealed class CloneCheck(Host host)
             {
                 Hint = "start that kubelet, or switch that machine off",
             };
-        AtomicFile.Delete(RecordOn(host.Paths));
+        Forget(host.Paths);
     }
 
     /// <summary>Another node may have got the address, so the name in the kubelet's certificate decides.</summary>

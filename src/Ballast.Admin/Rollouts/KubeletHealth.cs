@@ -15,6 +15,9 @@ internal sealed class KubeletHealth(Host host, ApiClient api, TimeProvider time)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Those that the Node must no longer be reached at.</summary>
+    public IReadOnlyList<string> OldAddresses { get; init; } = [];
+
     /// <summary>Waits until the Node is Ready, or lacks nothing but a pod network if that is allowed.</summary>
     /// <param name="timeout">How long it may take.</param>
     /// <param name="networkTimeout">How long it waits for a pod network before it does without.</param>
@@ -53,6 +56,8 @@ internal sealed class KubeletHealth(Host host, ApiClient api, TimeProvider time)
             return node is null ? (null, "its kubelet has not registered it")
                 : watch.Process!.StartedAt() is not { } started ? (null, "its kubelet has exited")
                 : !(lease?.Spec?.RenewTime >= started) ? (null, "its kubelet sends no heartbeat")
+                : OldAddresses.Contains(node.Status?.Addresses?.FirstOrDefault(a => a.Type == "InternalIP")?.Address)
+                    ? (null, "it has its old address")
                 : (node, node.IsReady ? null : node.ReadinessMessage);
         }
         catch (Exception silent)

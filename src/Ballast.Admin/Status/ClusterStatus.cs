@@ -29,6 +29,9 @@ public sealed record ClusterStatus(string Name, string Topology, string Endpoint
     /// <summary>Of the control planes whose files can be read.</summary>
     public IReadOnlyList<EncryptionKeyStatus> EncryptionKeys { get; init; } = [];
 
+    /// <summary>Of each control plane whose files could be read.</summary>
+    public IReadOnlyList<SharedKeys> Keys { get; init; } = [];
+
     public RemediationStatus Remediation { get; init; } = RemediationStatus.None;
 
     /// <summary>Null if it is off, or was not asked for.</summary>

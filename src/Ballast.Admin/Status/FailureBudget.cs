@@ -27,6 +27,9 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
     /// <summary>Until a standby has replaced a leader that died or hangs.</summary>
     public const int FailoverSeconds = 5;
 
+    /// <summary>A <see cref="Summary"/> that only the side which lists the other can give.</summary>
+    public const string OfTwoHistories = $"{EtcdHistory.SplitSummary}, so writes may be lost.";
+
     private static readonly string[] Elected = ["kube-controller-manager", "kube-scheduler"];
 
     /// <summary>The components that use leader election. Backups are optional.</summary>
@@ -83,7 +86,8 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
     }
 
     private static string? Outage(ClusterStatus status) =>
-        !SizeOf(status).MayHold ? "etcd has no quorum, so writes are refused."
+        status.HostProblems.Any(problem => problem.Summary == EtcdHistory.SplitSummary) ? OfTwoHistories
+        : !SizeOf(status).MayHold ? "etcd has no quorum, so writes are refused."
         : !SizeOf(status).Holds ? "Too few etcd members answer to confirm a quorum."
         : HasAlarm(status) ? "etcd has raised an alarm, so writes are refused."
         : Serving(status).Count == 0 ? "No API server is ready."

@@ -24,6 +24,7 @@ public static class HealthChecks
             // A slow etcd first: it is why components are not ready.
             .. status.HostProblems.OrderBy(problem => problem.Check != EtcdLatency).Select(problem => problem.AsProblem()),
             .. EncryptionKeyStatus.Problems(status.EncryptionKeys),
+            .. SharedKeys.Problems(status.Keys),
             .. Etcd(status),
             .. LoadBalancers(status),
         ];

@@ -38,6 +38,7 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
             Leaders = leaders,
             Remediation = remediation,
             Certificates = [.. Certificates().OrderBy(c => c.NotAfter)],
+            Keys = [.. source.Files.Select(host => SharedKeys.Of(host.Name, host.Paths)).OfType<SharedKeys>()],
             EncryptionKeys = [.. source.Files.Select(host => EncryptionKeyStatus.Of(host.Name, host.Paths)).OfType<EncryptionKeyStatus>()],
             // What a component or its log says is worth more than what the API has noticed of the same.
             HostProblems = [.. proxies.Concat(await local).Concat(await servers).Concat(seen.HostProblems).DistinctBy(p => p.Summary)],

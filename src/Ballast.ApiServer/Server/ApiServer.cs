@@ -73,6 +73,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly ClientConnections _clients;
     private readonly Isolation _isolation;
     private readonly ConnectionRebalancer _rebalancer;
+    private readonly OutdatedKeyCheck _keys;
     private readonly WebApplication _web;
     private readonly Supervisor _background;
     private readonly PostStartChecks _postStart;
@@ -183,12 +184,14 @@ public sealed class ApiServer : IAsyncDisposable
         {
             IsEnabled = options.ConnectionRebalancing,
         };
+        _keys = new(security.ServiceAccounts.Ids, $"{options.AdvertiseAddress}", serverLeases);
         _kubernetesService = new KubernetesService(
             options,
             _catalog,
             serverLeases,
             _storage.Lease("masterleases", options.AdvertiseAddress.ToString(), KubernetesService.LeaseTtl),
-            () => (_storage.NotReadyBecause ?? _stores.OfLeases?.NotReadyBecause) is null ? _rebalancer.Annotations() : [],
+            () => (_storage.NotReadyBecause ?? _stores.OfLeases?.NotReadyBecause) is null ? _keys.AddTo(_rebalancer.Annotations()) : [],
+            _keys,
             context.Time,
             context.Logs.CreateLogger<KubernetesService>()
         );
@@ -394,6 +397,8 @@ public sealed class ApiServer : IAsyncDisposable
                 health.Path,
                 async request =>
                 {
+                    if (health.Path == "/readyz")
+                        NameRevision(request);
                     if (!await heartbeats.TryServeAsync(request, _lifecycle.ShuttingDown))
                         await health.HandleAsync(request.Http);
                 },
@@ -439,6 +444,15 @@ public sealed class ApiServer : IAsyncDisposable
         yield return new("/apis", discovery.ServeAsync, IsPrefix: true);
     }
 
+    /// <summary>For load balancers, and only while it is current.</summary>
+    private void NameRevision(ApiRequest request) =>
+        request.Http.Response.OnStarting(() =>
+        {
+            if (_storage.HasJustAnswered && _etcd.LastRevision is { } store && request.User.Groups.Contains("system:authenticated"))
+                request.Http.Response.Headers[StoreRevision.Header] = $"{store}";
+            return Task.CompletedTask;
+        });
+
     private IEnumerable<HealthEndpoints> HealthRoutes()
     {
         var etcd = new HealthCheck("etcd", _storage.ProbeAsync);
@@ -455,6 +469,10 @@ public sealed class ApiServer : IAsyncDisposable
                     ?? _extensions.Aggregator.NotReadyBecause
             )
         );
+        // After the caches, which it reads.
+        var keys = new HealthCheck(OutdatedKeyCheck.Name, cancel =>
+            _storage.NotReadyBecause is null ? _keys.FailureAsync(cancel) : default
+        );
         var log = new HealthCheck("log", _ => default);
         var shutdown = new HealthCheck("shutdown", _ => new(_lifecycle.IsShuttingDown ? "process is shutting down" : null));
         var hooks = _postStart.All(
@@ -467,7 +485,11 @@ public sealed class ApiServer : IAsyncDisposable
         // A server that lost etcd must not be restarted for it, unless its storage has given up. One that is shutting down is alive.
         var storage = new HealthCheck("etcd", _ => new(_storage.Failed.Exception?.GetBaseException().Message));
         yield return new("/livez", [HealthCheck.Ping, log, storage, .. hooks], Failed);
-        yield return new("/readyz", [HealthCheck.Ping, log, etcd, .. etcdReady, .. _encryption.Checks, caches, .. hooks, shutdown], Failed);
+        yield return new(
+            "/readyz",
+            [HealthCheck.Ping, log, etcd, .. etcdReady, .. _encryption.Checks, caches, keys, .. hooks, shutdown],
+            Failed
+        );
 
         void Failed(string check, string reason) => _log.LogInformation("{Check}: {Reason}", check, reason);
     }

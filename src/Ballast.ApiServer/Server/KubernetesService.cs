@@ -29,6 +29,7 @@ internal sealed class KubernetesService(
     IObjectStore leases,
     LeasedKey key,
     Func<JsonObject> annotations,
+    OutdatedKeyCheck keys,
     TimeProvider time,
     ILogger<KubernetesService> log
 )
@@ -61,8 +62,7 @@ internal sealed class KubernetesService(
     {
         try
         {
-            if (await leases.GetAsync(_own, ReadConsistency.Linearizable, cancel) is { } lease)
-                _ = await leases.DeleteAsync(_own, lease.Version, cancel);
+            await WithdrawAsync(cancel);
             await ReconcileAsync(cancel);
         }
         catch (Exception failure) when (failure is StatusException or StorageException or OperationCanceledException)
@@ -70,6 +70,12 @@ internal sealed class KubernetesService(
             // The lease will expire.
             log.LogWarning("This server's address stays in the kubernetes Service until its lease runs out: {Error}", failure.Message);
         }
+    }
+
+    private async Task WithdrawAsync(CancellationToken cancel)
+    {
+        if (await leases.GetAsync(_own, ReadConsistency.Linearizable, cancel) is { } lease)
+            _ = await leases.DeleteAsync(_own, lease.Version, cancel);
     }
 
     /// <summary>In a loop of its own, so that slow writes of the objects do not cost the lease.</summary>
@@ -97,7 +103,7 @@ internal sealed class KubernetesService(
         {
             try
             {
-                await key.PublishAsync(Announcement(), cancel);
+                await (await keys.FailureAsync(cancel) is null ? key.PublishAsync(Announcement(), cancel) : WithdrawAsync(cancel));
                 await ReconcileAsync(cancel);
             }
             catch (Exception failure) when (failure is StatusException or StorageException)

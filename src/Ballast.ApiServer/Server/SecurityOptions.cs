@@ -1,6 +1,7 @@
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authentication.ServiceAccounts;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.ServiceAccounts;
 
 namespace Ballast.ApiServer.Server;
 
@@ -43,6 +44,7 @@ internal static class SecurityOptions
                 TokenKeys.Signing(signing)
             )
             {
+                Replaced = [.. TokenKey.ReplacedBy(File.ReadAllText(signing))],
                 LooksUpSecrets = options.ServiceAccountLookup,
                 MaxExpiration = options.ServiceAccountMaxTokenExpiration,
                 ExtendExpiration = options.ServiceAccountExtendTokenExpiration,

@@ -3,10 +3,12 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Moves;
 using Ballast.Admin.Phases;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Setup.Rendering;
+using Ballast.Admin.Status;
 using Ballast.Admin.Tokens;
 using Ballast.Apply.Facts;
 using Ballast.Monitoring.Prometheus;
@@ -64,13 +66,34 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
         if (facts.HasAddress)
             facts = facts with { Monitoring = await MonitoringAsync(host, agent, cancel) };
         if (facts is { HasAddress: true, IsFinished: true })
-            facts = facts with { IsStopped = kubelet is null, EtcdHistory = await EtcdHistory.OnAsync(host, agent.Time, cancel) };
+            facts = await JoinedAsync(
+                facts with
+                {
+                    IsStopped = kubelet is null,
+                },
+                new(facts.Setup!.Name, host.Address, paths),
+                agent,
+                cancel
+            );
         else if (facts.HasAddress)
             facts = await CheckedAsync(facts, host, cluster, agent, cancel);
 
         return facts with
         {
             Now = agent.Time.GetUtcNow(),
+        };
+    }
+
+    private async Task<HostFacts> JoinedAsync(HostFacts facts, Host host, HostAgent agent, CancellationToken cancel)
+    {
+        var move = new HostMove(host, agent.Steps, agent.Time);
+        return facts with
+        {
+            Move = move.Former is [] ? null : new(move.Former, await move.ObstacleAsync(cancel)),
+            KnownServers = Entry.Role == ClusterFileRole.Worker ? await KnownServers.OnAsync(host, cancel) : null,
+            ApiPort = ApiServerPort.On(host.Paths),
+            Keys = SharedKeys.Of(host.Name, host.Paths),
+            EtcdHistory = await EtcdHistory.OnAsync(host, agent.Time, cancel),
         };
     }
 

@@ -2,7 +2,9 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Moves;
 using Ballast.Admin.Phases.Preflight;
+using Ballast.Admin.Status;
 
 namespace Ballast.Apply.Facts;
 
@@ -60,6 +62,17 @@ internal sealed record HostFacts
 
     /// <summary>Null unless it has a member with a leader.</summary>
     public EtcdHistory? EtcdHistory { get; init; }
+
+    /// <summary>Null if it has joined at the file's address.</summary>
+    public MoveFacts? Move { get; init; }
+
+    /// <summary>Null unless it is a worker with a load balancer.</summary>
+    public KnownServers? KnownServers { get; init; }
+
+    public int ApiPort { get; init; } = ClusterConfiguration.DefaultPort;
+
+    /// <summary>Null unless it is a control plane.</summary>
+    public SharedKeys? Keys { get; init; }
 
     public MonitoringFacts Monitoring { get; init; } = new();
 

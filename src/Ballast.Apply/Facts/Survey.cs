@@ -18,6 +18,9 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
     /// <summary>Null if there is none yet, or if it does not answer.</summary>
     public ClusterFacts? Cluster { get; init; }
 
+    /// <summary>The control plane whose answer that is.</summary>
+    public string? DescribedBy { get; init; }
+
     /// <summary>Why no control plane could describe the cluster, although there are some.</summary>
     public string? ClusterError { get; init; }
 
@@ -78,6 +81,10 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
         };
 
     public bool Prunes(PruneScope scope) => Prune.HasFlag(scope);
+
+    /// <summary>The control planes that have been through a rotation which this one has missed.</summary>
+    public IEnumerable<SurveyedHost> NewerThan(SurveyedHost host) =>
+        host.Facts?.Keys is { } own ? Hosts.Where(other => other.Facts?.Keys is { } theirs && own.IsOlderThan(theirs)) : [];
 }
 
 /// <summary>A host as the file wants it, and as it is.</summary>

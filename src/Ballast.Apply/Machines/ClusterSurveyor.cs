@@ -5,7 +5,7 @@ using Ballast.Apply.Facts;
 
 namespace Ballast.Apply.Machines;
 
-/// <summary>Asks a control plane what the cluster is. Any finished one will do, so the cluster does not depend on its first.</summary>
+/// <summary>Asks a control plane what the cluster is. Any finished one will do, and those with the newest keys go first.</summary>
 internal sealed class ClusterSurveyor(DescribeCluster request)
 {
     /// <param name="agents">Those of the survey's hosts, in their order.</param>
@@ -14,13 +14,19 @@ internal sealed class ClusterSurveyor(DescribeCluster request)
         where T : class, IAgent
     {
         List<string> errors = [];
-        foreach (var (host, agent) in survey.Hosts.Zip(agents))
+        foreach (var (host, agent) in survey.Hosts.Zip(agents).OrderBy(pair => survey.NewerThan(pair.First).Count()))
         {
             if (host is not { Role: ClusterFileRole.ControlPlane, Facts: { IsFinished: true, Setup.Role: ClusterFileRole.ControlPlane } })
                 continue;
+            // Its kubeconfigs lead to its old address, where its original may answer.
+            if (host.Facts.Setup.Address != host.Address)
+            {
+                errors.Add($"{host.Name}: it has joined at {host.Facts.Setup.Address}");
+                continue;
+            }
             try
             {
-                return (survey with { Cluster = await agent.AskAsync(request, cancel) }, agent);
+                return (survey with { Cluster = await agent.AskAsync(request, cancel), DescribedBy = host.Name }, agent);
             }
             catch (Exception failed) when (failed is IOException or ClusterException)
             {

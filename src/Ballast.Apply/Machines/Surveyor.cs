@@ -143,7 +143,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
     {
         host = Named(host, way, survey.Cluster);
         if (
-            host.Facts is not { HasAddress: true, IsFinished: true } facts
+            host.Facts is not { HasAddress: true, IsFinished: true, Move: null } facts
             || facts.Setup != new JoinedAs(host.Name, host.Address, host.Role)
         )
             return host;

@@ -93,7 +93,9 @@ public sealed class MachineStatus(ClusterMachines machines)
     {
         var given = answers.Where(answer => answer.Failure is null).ToList();
         var views = given.Where(answer => IsControlPlane(answer.Host)).ToList();
-        var best = views.Select(view => view.Value!).MaxBy(status => (status.Budget.MayFail, -status.Problems.Count))
+        var best = views
+            .Select(view => view.Value!)
+            .MaxBy(status => (status.Budget.Summary == FailureBudget.OfTwoHistories, status.Budget.MayFail, -status.Problems.Count))
             ?? throw HostAnswer.Failure("no control plane can tell", answers.Where(answer => IsControlPlane(answer.Host)));
         var seen = given
             .SelectMany(answer => answer.Value!.Problems, (answer, problem) => (answer.Host, Problem: problem))
@@ -104,8 +106,10 @@ public sealed class MachineStatus(ClusterMachines machines)
             .Where(host => !best.Hosts.Any(known => IPAddress.TryParse(known.Address, out var at) && at.Equals(host.Entry.Address)))
             .Select(host => $"{host.Name} is in the file, but not in the cluster; try: ballast apply{flags}");
         EncryptionKeyStatus[] keys = [.. views.SelectMany(view => view.Value!.EncryptionKeys)];
+        SharedKeys[] shared = [.. views.SelectMany(view => view.Value!.Keys)];
         return best with
         {
+            Keys = shared,
             Hosts = [.. best.Hosts.Select(host => IsSilent(host, best, answers) ? host with { State = HostStatus.Unreachable } : host)],
             Certificates = [.. given.SelectMany(answer => answer.Value!.Certificates).OrderBy(certificate => certificate.NotAfter)],
             HostProblems = [.. given.SelectMany(answer => answer.Value!.HostProblems).DistinctBy(problem => problem.Summary)],
@@ -114,7 +118,7 @@ public sealed class MachineStatus(ClusterMachines machines)
             [
                 .. answers.Select(answer => answer.Problem).OfType<string>(),
                 .. missing,
-                .. EncryptionKeyStatus.Problems(keys).Select(problem => problem.Sentence),
+                .. EncryptionKeyStatus.Problems(keys).Concat(SharedKeys.Problems(shared)).Select(problem => problem.Sentence),
                 .. seen,
             ],
         };
@@ -122,14 +126,20 @@ public sealed class MachineStatus(ClusterMachines machines)
 
     internal static Diagnosis Merge(IReadOnlyList<HostAnswer<Diagnosis>> views, IReadOnlyList<HostAnswer<ClusterStatus>> others)
     {
-        var given = views.Select(view => view.Value).OfType<Diagnosis>().OrderByDescending(view => view.Budget?.MayFail ?? -2).ToList();
+        var given = views
+            .Select(view => view.Value)
+            .OfType<Diagnosis>()
+            .OrderByDescending(view => (view.Budget?.Summary == FailureBudget.OfTwoHistories, view.Budget?.MayFail ?? -2))
+            .ToList();
         if (given.Count == 0)
             throw HostAnswer.Failure("no control plane can tell", views);
         EncryptionKeyStatus[] keys = [.. given.SelectMany(view => view.EncryptionKeys)];
+        SharedKeys[] shared = [.. given.SelectMany(view => view.Keys)];
         given[0] = given[0] with
         {
+            Keys = shared,
             EncryptionKeys = keys,
-            Findings = [.. given[0].Findings, .. EncryptionKeyStatus.Problems(keys).Select(Finding.Of)],
+            Findings = [.. given[0].Findings, .. EncryptionKeyStatus.Problems(keys).Concat(SharedKeys.Problems(shared)).Select(Finding.Of)],
         };
         if (given.Count == views.Count && others.All(other => other.Failure is null))
             given = given.ConvertAll(view => view with { Findings = [.. view.Findings.Select(WithAllHostsAsked)] });

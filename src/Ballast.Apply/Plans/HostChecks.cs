@@ -35,7 +35,9 @@ internal sealed class HostChecks(Survey survey, Roster roster)
         var problems = survey.RestoringEtcdHosts.Any(member => member == host || facts.Unfinished == Unfinished.RestoreData)
             ? []
             : facts.Problems;
-        return Foreign(host, facts) is { } foreign ? [foreign] : [.. Moved(host, facts), .. Clock(host, facts), .. problems];
+        return Foreign(host, facts) is { } foreign
+            ? [foreign]
+            : [.. Renamed(host, facts), .. Moved(host, facts), .. Clock(host, facts), .. problems];
     }
 
     public string? Foreign(SurveyedHost host, HostFacts facts)
@@ -64,16 +66,26 @@ internal sealed class HostChecks(Survey survey, Roster roster)
             : null;
     }
 
+    /// <summary>What <see cref="MovePlanner"/> has left: a host that has not finished joining, or a worker without a cluster.</summary>
     private static IEnumerable<string> Moved(SurveyedHost host, HostFacts facts)
+    {
+        if (facts.Setup is { } setup && setup.Address != host.Address)
+            yield return $"it has joined at {setup.Address}: "
+                + (
+                    setup.Role == ClusterFileRole.Worker
+                        ? $"run on it: ballast rejoin --address {host.Address}"
+                        : $"on it, {ResetAdvice.For(hasDataOrKeys: true)}"
+                );
+    }
+
+    public static IEnumerable<string> Renamed(SurveyedHost host, HostFacts facts)
     {
         const string Anew = "take it out of the file, apply with --prune=hosts, and add it again";
         if (facts.Setup is not { } setup)
             yield break;
         if (setup.Name != host.Name)
             yield return $"it has joined as {setup.Name}, and a host cannot change its name: {Anew}";
-        if (setup.Address != host.Address)
-            yield return $"it has joined at {setup.Address}: "
-                + (setup.Role == ClusterFileRole.Worker ? $"run on it: ballast rejoin --address {host.Address}" : Anew);
+
         if (facts.IsFinished && setup.Role != host.Role)
             yield return $"it is a {Word(setup.Role)}, and a host cannot change its role: {Anew}";
     }
@@ -94,7 +106,7 @@ internal sealed class HostChecks(Survey survey, Roster roster)
                 + "planes': keep it in sync with chrony or systemd-timesyncd";
     }
 
-    private IEnumerable<string> SameNames() =>
+    public IEnumerable<string> SameNames() =>
         from host in survey.Hosts
         group host.Address by host.Name into same
         where same.Count() > 1
@@ -119,7 +131,9 @@ internal sealed class HostChecks(Survey survey, Roster roster)
     private string? Split() =>
         EtcdHistory.Split(
             survey
-                .Hosts.Where(host => host.Facts?.Authorities.Intersect(survey.Cluster?.Authorities ?? []).Any() == true)
+                .Hosts.Where(host =>
+                    host.Facts?.Authorities.Intersect(survey.Cluster?.Authorities ?? []).Any() == true || survey.NewerThan(host).Any()
+                )
                 .Select(host => (host.Name, host.Facts!.EtcdHistory))
         )
             is { } sides

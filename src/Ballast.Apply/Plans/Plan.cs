@@ -109,4 +109,10 @@ public enum StepAction
     /// <summary>Writes what a host has lost, and restarts nothing.</summary>
     Repair,
     CleanUp,
+
+    /// <summary>Gives a control plane the keys of the rotations that it has missed.</summary>
+    UpdateKeys,
+    PrepareMove,
+    Move,
+    MoveWorker,
 }

@@ -44,8 +44,11 @@ internal sealed class Planner
     public static Plan For(Survey survey) =>
         survey.Maintenance is null ? new Planner(survey).Make() : new MaintenancePlanner(survey).Make();
 
+    /// <summary>What has to be done before the hosts' facts can be relied on; null if there is nothing.</summary>
+    public static Plan? Preliminary(Survey survey) => new KeyPlanner(survey).Make() ?? new MovePlanner(survey).Make() ?? OfRepairs(survey);
+
     /// <summary>Null unless the cluster does not answer, and hosts lack files that can be written without it.</summary>
-    public static Plan? OfRepairs(Survey survey)
+    private static Plan? OfRepairs(Survey survey)
     {
         var hosts = survey.Hosts.Where(host => host.Facts?.Needing(Remedy.Repair) is [_, ..]).ToList();
         return survey.ClusterError is null || hosts is [] || new HistoryChecks(survey).Problems().Any()

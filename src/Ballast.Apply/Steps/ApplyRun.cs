@@ -38,28 +38,31 @@ internal sealed class ApplyRun(Inputs inputs, Fleet fleet, IApplyProgress progre
     public async Task<ApplyResult> RunAsync(CancellationToken cancel)
     {
         var survey = await _surveyor.RunAsync(cancel);
-        var repairs = Planner.OfRepairs(survey);
-        if (repairs is not null)
+        List<PlanStep> earlier = [];
+        while (Planner.Preliminary(survey) is { } first && !first.Steps.Intersect(earlier).Any())
         {
-            progress.Planned(repairs);
-            if (inputs.Options.DryRun)
-                return new(survey.Name, repairs, null);
-            await CarryOutAsync(survey, repairs, cancel);
+            progress.Planned(first);
+            if (inputs.Options.DryRun || first.Problems.Count > 0)
+                return new(survey.Name, After(earlier, first), null);
+            await CarryOutAsync(survey, first, cancel);
+            earlier.AddRange(first.Steps);
             survey = await _surveyor.RunAsync(cancel);
         }
         var plan = Planner.For(survey);
         progress.Planned(plan);
         if (inputs.Options.DryRun || plan.Problems.Count > 0)
-            return new(survey.Name, plan, null);
+            return new(survey.Name, After(earlier, plan), null);
         // As early as possible: a run that is cut short has changed the cluster too.
         var isRecorded = survey.Cluster is not null && await RecordAsync(survey, plan, cancel);
         await CarryOutAsync(survey, plan, cancel);
         if (!isRecorded)
             await RecordAsync(survey, plan, cancel);
         var left = plan.Steps.Count == 0 ? plan.Skipped : [.. await FinishAsync(plan, cancel), .. plan.SkippedAddOns];
-        plan = plan with { Steps = [.. repairs?.Steps ?? [], .. plan.Steps] };
+        plan = After(earlier, plan);
         return new(survey.Name, plan, await new FinalCheck(inputs, fleet, plan with { Skipped = left }, progress).RunAsync(cancel));
     }
+
+    private static Plan After(IEnumerable<PlanStep> earlier, Plan plan) => plan with { Steps = [.. earlier, .. plan.Steps] };
 
     /// <returns>What still differs from the file, a sentence each.</returns>
     private async Task<IEnumerable<string>> FinishAsync(Plan done, CancellationToken cancel)

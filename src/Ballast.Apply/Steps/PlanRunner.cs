@@ -62,6 +62,10 @@ internal sealed class PlanRunner(
                 hosts.ControlPlane.AskAsync(new RecordNodeAddresses(new KubeletCertificatePlanner(survey, new(survey)).Changes()), cancel)
             ),
             StepAction.VerifyKubelets => EachAsync(stage, 1, _ => hosts.ControlPlane.AskAsync(new VerifyKubelets(), cancel)),
+            StepAction.UpdateKeys => EachAsync(stage, 1, step => UpdateKeysAsync(step.Host, cancel)),
+            StepAction.PrepareMove => MoveAsync(prepares: true, finishes: false, stage.Count),
+            StepAction.Move => MoveAsync(prepares: false, finishes: true, stage.Count),
+            StepAction.MoveWorker => MoveAsync(prepares: true, finishes: true, options.Parallel),
             StepAction.Label => LabelAsync(stage, cancel),
             StepAction.Backups => ScheduleBackupsAsync(stage, cancel),
             StepAction.LoadImages => AddOnsAsync(options.Parallel),
@@ -86,6 +90,9 @@ internal sealed class PlanRunner(
             EachAsync(stage, atOnce, step =>
                 hosts[step.Host].AskAsync(request(survey.Hosts.First(host => host.Name == step.Host)), cancel)
             );
+
+        Task MoveAsync(bool prepares, bool finishes, int atOnce) =>
+            AskEachAsync(host => new MoveHost(host.Name, host.Address, new MovePlanner(survey).Addresses, prepares, finishes), atOnce);
 
         Task EndpointAsync() =>
             EachAsync(stage, ofWorkers, step => new EndpointSteps(hosts, survey.Cluster!.Endpoints).RunAsync(step, cancel));
@@ -126,6 +133,9 @@ internal sealed class PlanRunner(
             Hint = $"{hint}run {survey.Maintenance?.Options.Command ?? "apply"} again: it goes on from here",
         };
     }
+
+    private async Task UpdateKeysAsync(string host, CancellationToken cancel) =>
+        await hosts[host].AskAsync(new TakeSharedKeys(await hosts[survey.DescribedBy!].AskAsync(new ReadSharedKeys(), cancel)), cancel);
 
     private async Task ForgetAsync(KnownHost known, CancellationToken cancel)
     {

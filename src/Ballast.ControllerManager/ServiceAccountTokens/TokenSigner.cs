@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.Client.Access;
+using Ballast.ComponentBase.ServiceAccounts;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.ServiceAccountTokens;

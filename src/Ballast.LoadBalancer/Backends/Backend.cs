@@ -39,6 +39,13 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
     /// <summary>Its connections were closed, and it has not been ready since.</summary>
     public bool IsEjected => _isEjected;
 
+    /// <summary>Its etcd has another history than the cluster's. It gets no client, even if no other server answers.</summary>
+    internal bool IsReverted
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Pods may still be connected to it, even if it has left the cluster's list.</summary>
     internal bool HasFailedInService => _wasInService && IsOut;
 

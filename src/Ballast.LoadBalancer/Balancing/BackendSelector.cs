@@ -12,7 +12,7 @@ internal sealed class BackendSelector(BackendPool pool, IBalancingPolicy policy,
         var best = int.MaxValue;
         foreach (var backend in pool.Backends)
         {
-            if (tried.Contains(backend) || except?.Contains(backend.Address) == true)
+            if (tried.Contains(backend) || backend.IsReverted || except?.Contains(backend.Address) == true)
                 continue;
             var rank = Rank(backend);
             if (rank > best)

@@ -1,8 +1,10 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text.Json;
 using Ballast.LoadBalancer.Backends;
+using Ballast.LoadBalancer.Health;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer.Endpoints;
@@ -57,6 +59,8 @@ internal sealed class EndpointsFollower : IDisposable
             _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
     }
 
+    public required HistoryGuard History { get; init; }
+
     public async Task RunAsync(CancellationToken cancel)
     {
         while (!cancel.IsCancellationRequested)
@@ -105,12 +109,16 @@ internal sealed class EndpointsFollower : IDisposable
     {
         using var deadline = new CancellationTokenSource(ListTimeout, _time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
+        var askedAt = _time.GetTimestamp();
         using var response = await _http.GetAsync(new Uri(Slices), both.Token);
         _ = response.EnsureSuccessStatusCode();
         using var list = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(both.Token));
+        var version = list.RootElement.GetProperty("metadata").GetProperty("resourceVersion").GetString() ?? "";
+        if (long.TryParse(version, CultureInfo.InvariantCulture, out var revision) && History.IsBehind(revision, askedAt))
+            throw new InvalidOperationException($"the list is of revision {revision}, and etcd has been further");
         foreach (var slice in list.RootElement.GetProperty("items").EnumerateArray())
             Take(slice);
-        return list.RootElement.GetProperty("metadata").GetProperty("resourceVersion").GetString() ?? "";
+        return version;
     }
 
     private async Task WatchAsync(string resourceVersion, CancellationToken cancel)

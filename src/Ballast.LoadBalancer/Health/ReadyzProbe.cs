@@ -35,6 +35,8 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
         };
     }
 
+    public HistoryGuard? History { get; init; }
+
     public bool SharesConnection => _http.DefaultRequestVersion == HttpVersion.Version20;
 
     public TcpInfo? TcpInfoOf(BackendAddress address) =>
@@ -42,7 +44,10 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
 
     public async ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel)
     {
+        var askedAt = _time.GetTimestamp();
         using var response = await _http.GetAsync(new Uri($"https://{address}/readyz"), cancel).ConfigureAwait(false);
+        if (History?.Admits(address, StoreRevision.In(response), response.IsSuccessStatusCode, askedAt) == false)
+            return HistoryGuard.Reverted;
         if (response.StatusCode != HttpStatusCode.Unauthorized)
             _accepted[address] = _time.GetTimestamp();
         else if (!IsAloneInRefusing(address))

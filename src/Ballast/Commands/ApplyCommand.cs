@@ -177,7 +177,8 @@ internal sealed class ApplyCommand
     {
         if (plan.Problems is { Count: > 0 } problems)
             throw new ClusterException(
-                $"nothing was changed, because of {(problems.Count == 1 ? "this problem" : $"these {problems.Count} problems")}"
+                $"nothing {(plan.Steps.Count == 0 ? "" : "more ")}was changed, because of "
+                    + $"{(problems.Count == 1 ? "this problem" : $"these {problems.Count} problems")}"
             );
     }
 

@@ -10,7 +10,9 @@ internal sealed class KubeletServingRotation(HostPaths paths, NewAuthorities nex
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private readonly string _file = Path.Combine(paths.KubeletCertificates, "kubelet-server-current.pem");
+    private readonly string _file = FileOn(paths);
+
+    public static string FileOn(HostPaths paths) => Path.Combine(paths.KubeletCertificates, "kubelet-server-current.pem");
 
     /// <returns>False if its kubelet still waits for one.</returns>
     public async Task<bool> RunAsync(CancellationToken cancel)

@@ -2,6 +2,7 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
 using Ballast.Client.Access;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.ServiceAccounts;
 
 namespace Ballast.Admin.Certificates.Rotation;
 

@@ -76,7 +76,7 @@ internal sealed class SecretsKey(IHostSet hostSet, ApiClient api, AwaitKeyBackup
     }
 
     /// <summary>They go where a new manifest has them, so that the next upgrade finds nothing to change.</summary>
-    private static string WithFlags(string manifest, HostPaths host)
+    internal static string WithFlags(string manifest, HostPaths host)
     {
         var pod = ManifestDifference.Parse(manifest);
         if (ManifestDifference.FlagOf(pod, Flag) is not null)

@@ -7,6 +7,7 @@ using Ballast.Admin.Rollouts;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Client.Access;
+using Ballast.ComponentBase.ServiceAccounts;
 using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Admin.Rotations.Keys;

@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.ServiceAccounts;
 using Microsoft.IdentityModel.Tokens;
 
 namespace Ballast.ApiServer.Authentication.ServiceAccounts;
@@ -28,4 +29,9 @@ public sealed record ServiceAccountOptions(
 
     /// <summary><c>--service-account-jwks-uri</c>; empty for this server's own.</summary>
     public string JwksUri { get; init; } = "";
+
+    /// <summary>The ids of the keys that the signing key has replaced.</summary>
+    public IReadOnlyList<string> Replaced { get; init; } = [];
+
+    internal TokenKeySet Ids => new(Signing.Kid, [.. Keys.Select(key => key.KeyId)], Replaced);
 }

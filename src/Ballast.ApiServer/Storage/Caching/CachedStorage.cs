@@ -88,6 +88,9 @@ public sealed partial class CachedStorage : IStorage
     /// <summary>For how long <see cref="ProbeAsync"/> has had no answer from etcd.</summary>
     internal TimeSpan Silence => _probe.Silence;
 
+    /// <inheritdoc cref="EtcdProbe.HasJustAnswered"/>
+    internal bool HasJustAnswered => _probe.HasJustAnswered;
+
     internal string Root => _root;
 
     internal StorageFormat Format => _format;

@@ -13,6 +13,7 @@ internal sealed class EtcdProbe(Func<CancellationToken, Task> read, TimeProvider
 
     private readonly Lock _lock = new(); // Guards the fields below.
     private long? _unansweredSince;
+    private long? _answeredAt;
     private (long AskedAt, Task<string?> Failure)? _last;
 
     /// <summary>For how long it has been asked in vain; zero since an answer.</summary>
@@ -22,6 +23,16 @@ internal sealed class EtcdProbe(Func<CancellationToken, Task> read, TimeProvider
         {
             lock (_lock)
                 return _unansweredSince is { } since ? time.GetElapsedTime(since) : TimeSpan.Zero;
+        }
+    }
+
+    /// <summary>Whether etcd has answered within the last two seconds.</summary>
+    public bool HasJustAnswered
+    {
+        get
+        {
+            lock (_lock)
+                return _answeredAt is { } at && time.GetElapsedTime(at) < Timeout;
         }
     }
 
@@ -49,7 +60,7 @@ internal sealed class EtcdProbe(Func<CancellationToken, Task> read, TimeProvider
         {
             await read(timeout.Token);
             lock (_lock)
-                _unansweredSince = null;
+                (_unansweredSince, _answeredAt) = (null, time.GetTimestamp());
             return null;
         }
         catch (EtcdException e)

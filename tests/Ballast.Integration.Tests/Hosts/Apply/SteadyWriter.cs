@@ -21,7 +21,9 @@ internal sealed class SteadyWriter(SshDatacenter laptop)
         done
         """;
 
-    private string[] Acknowledged => Lines("acknowledged");
+    public string[] Acknowledged => Lines("acknowledged");
+
+    public int Failed => Lines("refused").Length;
 
     public async Task StartAsync(DebianMachine controlPlane, string endpoint = Laptop.VirtualAddress)
     {
@@ -37,7 +39,7 @@ internal sealed class SteadyWriter(SshDatacenter laptop)
         await WritesAsync();
         var acknowledged = Acknowledged;
         Assert.Empty(acknowledged.Except((await laptop.KubectlAsync("get configmaps -o name")).Split('\n')));
-        laptop.Site.Print($"{acknowledged.Length} writes were acknowledged and are there; {Lines("refused").Length} failed");
+        laptop.Site.Print($"{acknowledged.Length} writes were acknowledged and are there; {Failed} failed");
     }
 
     private Task WritesAsync()

@@ -44,6 +44,53 @@ public sealed class VirtualMachineTests
     }
 
     [Fact]
+    public async Task A_control_plane_from_before_a_rotation_serves_nobody_until_apply_mends_it()
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 cp2 cp3");
+        var first = machines[0];
+        await laptop.DescribeAsync(machines, $"virtualAddress: {Laptop.VirtualAddress}\nbackups: {{enabled: false}}");
+        await laptop.ApplyAsync();
+        await first.MustAsync(
+            "pkill -STOP -x etcd; tar -cf /srv/disk.tar /etc/kubernetes /var/lib/etcd /var/lib/kubelet/pki; pkill -CONT -x etcd"
+        );
+
+        await laptop.BallastAsync("keys rotate service-accounts --force --yes");
+        await RevertAsync();
+        await TestCluster.EventuallyAsync(
+            async () =>
+                (await laptop.RunAsync($"curl -sk -m 5 https://{first.Address}:6443/readyz")).Output.Contains(
+                    "[-]service-account-key",
+                    StringComparison.Ordinal
+                ),
+            Laptop.Timeout,
+            "it is not ready"
+        );
+        var token = await laptop.KubectlAsync("create token default");
+        await laptop.MustAsync(
+            $"for i in $(seq 30); do curl -fsk -H 'Authorization: Bearer {token}' https://{Laptop.VirtualAddress}:6443/api; done"
+        );
+        Assert.DoesNotContain(first.Address, await laptop.KubectlAsync("get endpointslice kubernetes"), StringComparison.Ordinal);
+        await MendAsync();
+
+        await laptop.BallastAsync("certs rotate-ca --yes");
+        await RevertAsync();
+        await MendAsync();
+        laptop.Site.HasPassed = true;
+
+        Task RevertAsync() =>
+            first.MustAsync(
+                "systemctl stop ballast-host; rm -r /etc/kubernetes /var/lib/etcd; tar -xf /srv/disk.tar -C /; systemctl start ballast-containerd kubelet"
+            );
+
+        async Task MendAsync()
+        {
+            Assert.Matches("cp1 has keys from before a rotation", await laptop.BallastAsync("status", code: 3));
+            Assert.Equal("UpdateKeys cp1", await laptop.ApplyAsync());
+        }
+    }
+
+    [Fact]
     public async Task Two_histories_of_etcd_are_named_and_the_reverted_host_can_join_again()
     {
         await using var laptop = await SshDatacenter.CreateAsync();
@@ -74,6 +121,16 @@ public sealed class VirtualMachineTests
         );
         Assert.Matches(Sides, await laptop.BallastAsync("apply --prune", code: 1));
         Assert.Matches("two histories", await laptop.BallastAsync("doctor", code: 3));
+        // Without a quorum, the reverted server is the only one that is ready.
+        await machines[2].MustAsync("pkill -STOP -x etcd");
+        await TestCluster.EventuallyAsync(
+            async () =>
+                (await laptop.RunAsync($"nsenter --net={machines[1].PathOf("/proc/1/ns/net")} curl -f 127.0.0.1:8404/readyz")).Code == 22,
+            Laptop.Timeout,
+            "cp2's load balancer takes no server for ready"
+        );
+        await machines[2].MustAsync("pkill -CONT -x etcd");
+
         await first.SwitchOffAsync();
         await laptop.WipeAsync(first);
         await laptop.ApplyAsync();

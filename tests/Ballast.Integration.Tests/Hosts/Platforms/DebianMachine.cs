@@ -79,6 +79,9 @@ internal sealed class DebianMachine(string name, string root, RoutedNetwork netw
     public async Task LoseUnsyncedDataAsync() =>
         (await Shell.RunAsync("sh", ["-ec", StopDisk, "sh", PathOf("/var/lib"), Image])).MustSucceed();
 
+    /// <summary>While it is off: it boots with another address.</summary>
+    public void MoveTo(int otherZone) => (zone, number) = (otherZone, number + 20);
+
     public Task SetLinkAsync(bool isUp) => network.SetPortAsync(number, isUp);
 
     public async Task SwitchOnAsync()

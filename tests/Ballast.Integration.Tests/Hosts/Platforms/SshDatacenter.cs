@@ -81,6 +81,18 @@ internal sealed class SshDatacenter : IAsyncDisposable
         await machine.SwitchOnAsync();
     }
 
+    /// <summary>Boots machines that are off with their disks, and new addresses.</summary>
+    public Task MoveAsync(int zone, params DebianMachine[] machines)
+    {
+        foreach (var machine in machines)
+        {
+            var key = _hostKeys[machine.Address];
+            machine.MoveTo(zone);
+            Know(machine.Address, key);
+        }
+        return Task.WhenAll(machines.Select(machine => machine.SwitchOnAsync()));
+    }
+
     /// <summary>Writes <c>cluster.yaml</c> on the laptop.</summary>
     public Task WriteClusterFileAsync(string yaml) => File.WriteAllTextAsync(Path.Combine(Folder, "cluster.yaml"), yaml);
 

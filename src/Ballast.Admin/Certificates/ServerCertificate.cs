@@ -4,15 +4,18 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
 using Ballast.ComponentBase.Waiting;
 
-namespace Ballast.Admin.ApiEndpoints;
+namespace Ballast.Admin.Certificates;
 
-/// <summary>The endpoints' names in the serving certificate of a control plane's API server, which reloads it without a restart.</summary>
-internal sealed class EndpointCertificate(Host host, TimeProvider time)
+/// <summary>The names in the certificate of a host's API server or etcd, which reload it without a restart.</summary>
+/// <param name="which"><c>apiserver</c>, <c>etcd-server</c> or <c>etcd-peer</c>.</param>
+internal sealed class ServerCertificate(string which, Host host, TimeProvider time)
 {
-    private static readonly HostCertificate Serving = HostCertificate.All.Single(certificate => certificate.Name == "apiserver");
-
     /// <summary>Upstream's API server looks at its certificate once a minute, if it misses the change.</summary>
     private static readonly TimeSpan UntilReloaded = TimeSpan.FromSeconds(90);
+
+    public string Path => host.Paths.Pki(Serving.File + ".crt");
+
+    private HostCertificate Serving => HostCertificate.All.Single(certificate => certificate.Name == which);
 
     private string Pem => Serving.Read(host.Paths)!.CertificatePem;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 
-namespace Ballast.Client.Access;
+namespace Ballast.ComponentBase.ServiceAccounts;
 
 /// <summary>How a rotation of the service-account key tells those who hold tokens of the old one.</summary>
 public static class TokenKey

@@ -1,0 +1,20 @@
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Rotations;
+
+namespace Ballast.Apply.Agent;
+
+internal sealed record ReadSharedKeys : Request<Dictionary<string, string>>
+{
+    protected override Task<Dictionary<string, string>> RunAsync(HostAgent agent, CancellationToken cancel) =>
+        Task.FromResult(KeyCatchUp.FilesOn(agent.Paths));
+}
+
+/// <param name="Files">Another control plane's answer to <see cref="ReadSharedKeys"/>.</param>
+internal sealed record TakeSharedKeys(Dictionary<string, string> Files) : Request<bool>
+{
+    protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        await new KeyCatchUp(HostIdentity.Read(agent.Paths), agent.Steps, agent.Time).RunAsync(Files, cancel);
+        return true;
+    }
+}
