@@ -3,6 +3,7 @@ using Ballast.Admin.Certificates;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
+using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup.Rendering;
@@ -74,6 +75,12 @@ public sealed class HostMove(Host host, ISteps steps, TimeProvider time)
         using var held = HostLock.Take(_paths);
         if (IsDue)
             await LeaveAsync(addresses, cancel);
+        else if (!IsWorker && addresses.Endpoint is null)
+        {
+            // This host serves. If its API server has to follow, the next plan rolls that out.
+            Rewrite(_paths.Manifest(BackupSettings.Component), addresses.In);
+            return;
+        }
         // A worker reaches the others only through its load balancer, and may itself have got one of their old addresses.
         foreach (var file in IsWorker ? [] : FilesWithAddresses().Where(file => IsDue || file != _paths.Manifest("etcd")))
             Rewrite(file, addresses.In);

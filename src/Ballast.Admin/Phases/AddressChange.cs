@@ -78,7 +78,7 @@ public sealed class AddressChange(Host host, ISteps steps, TimeProvider time)
     internal static string Replace(string text, IPAddress old, IPAddress address) =>
         Regex.Replace(
             text,
-            $"""(?<=(address=|node-ip=|address: |host: |server: )["']?(https://)?\[?){Regex.Escape(old.ToString())}(?![0-9a-f])""",
+            $"""(?<=(address=|node-ip=|address: |host: |server: |value: )["']?(https://)?\[?){Regex.Escape(old.ToString())}(?![0-9a-f])""",
             address.ToString()
         );
 

@@ -42,6 +42,14 @@ internal sealed class Fleet(Inputs inputs, IApplyProgress progress, TimeProvider
     public async Task<string> KubeconfigAsync(CancellationToken cancel) =>
         (_kubeconfig ??= await AdminKubeconfig.OpenAsync(_connections[0], time, cancel)).Path;
 
+    /// <summary>For when the hosts have got other keys or addresses.</summary>
+    public async Task ForgetKubeconfigAsync()
+    {
+        if (_kubeconfig is not null)
+            await _kubeconfig.DisposeAsync();
+        _kubeconfig = null;
+    }
+
     public Task ConnectAsync(CancellationToken cancel) =>
         progress.RunAsync("", $"Connect to {Count(inputs.File.Hosts.Count)}", async () =>
             Hosts = await ConnectAsync(inputs.File.Hosts, cancel)
@@ -62,8 +70,7 @@ internal sealed class Fleet(Inputs inputs, IApplyProgress progress, TimeProvider
 
     public async ValueTask DisposeAsync()
     {
-        if (_kubeconfig is not null)
-            await _kubeconfig.DisposeAsync();
+        await ForgetKubeconfigAsync();
         await Task.WhenAll(_all.Select(DiscardAsync));
         await Task.WhenAll(_connections.Select(connection => connection.DisposeAsync().AsTask()));
     }

@@ -37,8 +37,7 @@ internal sealed class MovePlanner(Survey survey)
     {
         if (survey.Cluster is null && (MovingServers is [] || survey.ClusterError is null))
             return null;
-        // In a cluster that runs, the others follow one at a time, by the next plan.
-        var servers = Servers.Where(host => IsMoving(host) || (survey.Cluster is null && !host.Facts!.IsStopped)).ToList();
+        var servers = Servers.Where(host => IsMoving(host) || (MovingServers is not [] && !host.Facts!.IsStopped)).ToList();
         var workers = Joined.Where(host => host.Role == ClusterFileRole.Worker && (IsMoving(host) || IsLost(host))).ToList();
         if (servers is [] && workers is [])
             return null;
@@ -47,7 +46,9 @@ internal sealed class MovePlanner(Survey survey)
         return new(
             [
                 .. servers.Select(host => new PlanStep(host.Name, StepAction.PrepareMove, Preparation(host))),
-                .. servers.Select(host => new PlanStep(host.Name, StepAction.Move, IsMoving(host) ? Move(host) : "Wait for the others")),
+                .. servers
+                    .Where(host => IsMoving(host) || survey.Cluster is null)
+                    .Select(host => new PlanStep(host.Name, StepAction.Move, IsMoving(host) ? Move(host) : "Wait for the others")),
                 .. workers.Select(host => new PlanStep(host.Name, StepAction.MoveWorker, IsMoving(host) ? Move(host) : Preparation(host))),
             ],
             [],

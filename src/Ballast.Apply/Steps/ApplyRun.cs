@@ -46,6 +46,7 @@ internal sealed class ApplyRun(Inputs inputs, Fleet fleet, IApplyProgress progre
                 return new(survey.Name, After(earlier, first), null);
             await CarryOutAsync(survey, first, cancel);
             earlier.AddRange(first.Steps);
+            await fleet.ForgetKubeconfigAsync();
             survey = await _surveyor.RunAsync(cancel);
         }
         var plan = Planner.For(survey);

@@ -13,10 +13,10 @@ public sealed class PreliminaryPlanTests
         .Facts("cp2", f => f with { Keys = new("cp2", new("b", ["b"], ["a"]), null) });
 
     [Fact]
-    public void In_a_running_cluster_only_the_moved_host_is_touched()
+    public void In_a_running_cluster_only_the_moved_host_is_started()
     {
         Assert.Null(Planner.Preliminary(Three));
-        Assert.Equal("PrepareMove cp1, Move cp1", Outcome(Moved(Three, "cp1")));
+        Assert.Equal("PrepareMove cp1, PrepareMove cp2, PrepareMove cp3, Move cp1", Outcome(Moved(Three, "cp1")));
         Assert.Equal("MoveWorker w1", Outcome(Moved(Three, "w1")));
     }
 

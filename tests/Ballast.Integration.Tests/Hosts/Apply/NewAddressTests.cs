@@ -55,7 +55,7 @@ public sealed class NewAddressTests
         await machines[0].SwitchOffAsync();
         await laptop.MoveAsync(1, machines[0]);
         await laptop.DescribeAsync(machines);
-        Assert.StartsWith("PrepareMove cp1, Move cp1", await laptop.ApplyAsync(), StringComparison.Ordinal);
+        Assert.Equal("PrepareMove cp1, PrepareMove cp2, PrepareMove cp3, Move cp1", await laptop.ApplyAsync());
         await writer.HasLostNothingAsync();
         var failed = writer.Failed;
 
