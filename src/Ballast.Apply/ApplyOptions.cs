@@ -1,3 +1,5 @@
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Rollouts;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Ssh;
 using Ballast.Backups.ChangeLogs;
@@ -20,6 +22,8 @@ public sealed record ApplyOptions(string ProgramFolder, IComponents Components)
     /// <summary>How many workers may be drained at once.</summary>
     public int MaxUnavailable { get; init; } = 1;
 
+    public TimeSpan DrainTimeout { get; init; } = new TurnOptions().DrainTimeout;
+
     /// <summary>This build's archives for other processors.</summary>
     public IReadOnlyList<string> Packages { get; init; } = [];
 
@@ -30,6 +34,9 @@ public sealed record ApplyOptions(string ProgramFolder, IComponents Components)
     public RestoreOptions? Restore { get; init; }
 
     public SshOptions Ssh { get; init; } = new();
+
+    /// <param name="file">Null if there is none.</param>
+    internal TurnOptions TurnFor(ClusterFile? file) => new() { DrainTimeout = DrainTimeout, Checks = file?.HealthChecks ?? [] };
 }
 
 /// <param name="Target">A folder on this machine, or a bucket.</param>

@@ -91,7 +91,7 @@ public sealed class ClusterApply(ClusterFile file, ApplyOptions options, IApplyP
         async Task<Plan> RunAsync(WriteFence fence, CancellationToken held)
         {
             using var api = ClientFactory.Create(kubeconfig, "ballast", fence, retryFor: UntilOthersAreDone);
-            var run = new MaintenanceRun(api, fleet, survey, progress, time);
+            var run = new MaintenanceRun(api, fleet, survey, options.TurnFor(file), progress, time);
             await run.BeginAsync(plan, held);
             var driver = new MachineDriver(inputs, fleet, survey, plan, progress, time) { Maintenance = run };
             await new PlanRunner(driver, survey, plan, null, options, progress).RunAsync(held);

@@ -196,7 +196,10 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         var fenced = new FencedPods(workers, runtimes.Ordinary, source.Delivered, environment);
         node.Registered += mirrors.Wake;
         node.PodRangeLost += workers.FailPodsIn;
-        var shutdown = new NodeShutdown(options.Resources, workers, _node, _time, _logs.CreateLogger<NodeShutdown>());
+        var shutdown = new NodeShutdown(options.Resources, workers, _node, _time, _logs.CreateLogger<NodeShutdown>())
+        {
+            HasMounts = uid => volumes?.HasNetworkVolumes(uid) == true,
+        };
         await Supervisor.RunAsync(
             [
                 ("node shutdown", options.Node.ClaimedInfo is null ? ShutDownAsync : _ => Task.CompletedTask),
@@ -217,7 +220,10 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
 
         async Task ShutDownAsync(CancellationToken stop)
         {
-            await shutdown.RunAsync(() => reporter.HasReportedPhases && node.HasReportedShutdown, stop);
+            await shutdown.RunAsync(
+                () => reporter.HasReportedPhases && node.HasReportedShutdown && volumes?.HasReportedUnmounts != false,
+                stop
+            );
             _shutDown.SetResult();
         }
     }

@@ -56,7 +56,10 @@ public static class KubeletCommand
         if (options.Keeper is { } keeper)
             _ = beside.Start("keeper", keeper.RunAsync);
         if (options.GuardsLocalnet && runtimes.Containers is not null)
+        {
             _ = beside.Start("firewall", new LocalnetFirewall(context.Time, logger).RunAsync);
+            _ = beside.Start("iptables hint", new IptablesHint(context.Time, logger).RunAsync);
+        }
         await new Kubelet(options, runtimes, api, context).RunAsync(cancel);
         return 0;
     }

@@ -35,6 +35,9 @@ public sealed record ChartSettings(string Name, string Namespace, string Chart)
     /// <summary>Whether a release of this name, and objects of the chart, may be taken over from whoever made them.</summary>
     public bool TakeOwnership { get; init; }
 
+    /// <summary>False for a chart that cannot go back, such as one whose new version has migrated its data.</summary>
+    public bool RollbackOnFailure { get; init; } = true;
+
     public CrdPolicy Crds { get; init; }
 
     public bool IsLocal => Chart.StartsWith('/');
@@ -66,6 +69,7 @@ public sealed record ChartSettings(string Name, string Namespace, string Chart)
             ValuesFile = entry["valuesFile"].LocalPath(folder),
             Values = entry["values"].AllowUnknownFields().Value as JsonObject,
             Crds = Enum.Parse<CrdPolicy>(entry["crds"].Choice("create", "apply", "skip") ?? "create", ignoreCase: true),
+            RollbackOnFailure = entry["rollbackOnFailure"].Flag() ?? true,
             TakeOwnership = entry["takeOwnership"].Flag() ?? false,
         };
         if (entry["values"].IsSet && chart.Values is null)
@@ -74,11 +78,7 @@ public sealed record ChartSettings(string Name, string Namespace, string Chart)
             chart.Repository is not null || (chart.IsInRegistry && !chart.Chart.Contains("@sha256:", StringComparison.Ordinal));
         if (needsVersion && chart.Version is null)
             entry["version"].Refuse("is required, for example 1.4.2: the same file must give the same release");
-        if (entry["timeout"].Duration() is not { } timeout)
-            return chart;
-        if (timeout < TimeSpan.FromSeconds(1) || timeout > TimeSpan.FromHours(24))
-            entry["timeout"].Refuse("is out of range: choose from 1s to 24h");
-        return chart with { Timeout = timeout };
+        return chart with { Timeout = entry["timeout"].UpToADay() ?? chart.Timeout };
     }
 
     private static string SourceIn(ConfigurationField entry, string folder)

@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Status;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Linux;
 
@@ -60,6 +61,8 @@ public sealed record ClusterFile
 
     /// <summary>What every node is to have of its distribution, beside what Ballast needs.</summary>
     public IReadOnlyList<string> Packages { get; init; } = [];
+
+    public IReadOnlyList<ObjectCheck> HealthChecks { get; init; } = [];
 
     /// <summary>The SHA-256 of its documents, without comments and layout.</summary>
     public string Digest { get; init; } = "";

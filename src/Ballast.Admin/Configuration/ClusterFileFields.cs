@@ -18,6 +18,16 @@ internal static class ClusterFileFields
             return null;
         }
 
+        public TimeSpan? UpToADay()
+        {
+            if (setting.Duration() is not { } duration)
+                return null;
+            if (duration >= TimeSpan.FromSeconds(1) && duration <= TimeSpan.FromHours(24))
+                return duration;
+            setting.Refuse("is out of range: choose from 1s to 24h");
+            return null;
+        }
+
         /// <summary>One of the lower-case <paramref name="names"/>, however it is capitalized.</summary>
         public string? Choice(params IReadOnlyList<string> names) =>
             setting.Text()?.ToLowerInvariant() is { } text && names.Contains(text) ? text : setting.OneOf(names);

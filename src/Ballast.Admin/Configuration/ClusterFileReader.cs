@@ -52,6 +52,7 @@ internal sealed class ClusterFileReader
             Charts = ChartSettings.From(_root["charts"], _folder),
             Images = Paths(_root["images"]),
             Packages = Packages(_root["packages"]),
+            HealthChecks = [.. _root["healthChecks"].Items().Select(ObjectCheck.From)],
             Digest = FileChecks.HashOf(string.Join('\n', _file.Documents.Select(document => document.Value?.ToJsonString()))),
             Ingress = IngressSettings.From(_root["ingress"]),
             Mtu = _root["networks"]["mtu"].Between(NodeMtu.Least, NodeMtu.Most),

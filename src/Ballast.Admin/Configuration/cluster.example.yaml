@@ -111,6 +111,10 @@ virtualAddress: 10.0.0.10
 ## Every node gets these packages of its distribution.
 # packages: [open-iscsi, nfs-common]
 
+## No node is drained until these hold.
+# healthChecks:
+#   - {apiVersion: ceph.rook.io/v1, kind: CephCluster, condition: "status.ceph.health == 'HEALTH_OK'", timeout: 1h, stableFor: 90s}
+
 ## Traefik, in two zones, behind an address of the pool.
 # ingress:
 #   enabled: true

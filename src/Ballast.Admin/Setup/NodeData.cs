@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Selectors;
 using k8s.Models;
 
 namespace Ballast.Admin.Setup;
@@ -14,6 +15,18 @@ public static class NodeData
             where volume.Spec.NodeAffinity?.Required?.NodeSelectorTerms is [_, ..] terms && terms.All(term => IsOnly(node, term))
             select volume.Name() + (volume.Spec.ClaimRef is { } claim ? $" (claim {claim.NamespaceProperty}/{claim.Name})" : ""),
         ];
+
+    /// <summary>The claims whose volume is on the disk of a machine that is not among these: <c>shop/data-db-0 on w1</c>.</summary>
+    public static IEnumerable<string> ClaimsWithoutMachine(IReadOnlyList<V1Node> left, IEnumerable<V1PersistentVolume> volumes) =>
+        from volume in volumes
+        where volume is { Spec: { Local: not null, ClaimRef: not null }, Status.Phase: "Bound" }
+        let terms = volume.Spec.NodeAffinity?.Required?.NodeSelectorTerms ?? []
+        where
+            !left.Any(node => terms.Any(term => NodeSelector.Matches(term, node.Name(), node.Labels() ?? new Dictionary<string, string>())))
+        let places = terms
+            .SelectMany(term => (term.MatchExpressions ?? []).Concat(term.MatchFields ?? []))
+            .SelectMany(rule => rule.Values ?? [])
+        select $"{volume.Spec.ClaimRef.NamespaceProperty}/{volume.Spec.ClaimRef.Name} on {string.Join(" or ", places)}";
 
     /// <summary>Local CSI drivers have labels of their own, with the node's name.</summary>
     private static bool IsOnly(V1Node node, V1NodeSelectorTerm term) =>

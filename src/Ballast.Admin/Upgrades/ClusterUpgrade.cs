@@ -34,6 +34,8 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
     /// <inheritdoc cref="HostTarget.Drains"/>
     internal bool Drains { get; init; } = true;
 
+    public TurnOptions Turn { get; init; } = new();
+
     private bool HasControlPlane => hostSet.Hosts.Any(h => h.IsControlPlane);
 
     /// <summary>Every component of these hosts, and what can be determined about the others; changes nothing.</summary>
@@ -240,6 +242,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         {
             KubeletVersion = wanted.ServedVersion.GitVersion,
             Drains = Drains,
+            Turn = Turn,
         };
 
     private async Task KeepAsync(ApiClient api, ClusterConfiguration wanted, CancellationToken cancel)

@@ -1,6 +1,7 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup.Rendering;
 using Ballast.ComponentBase;
 
@@ -17,6 +18,8 @@ internal sealed record HostTarget(Host Host, Func<HostSpec> Spec, Daemon Daemon,
 
     /// <summary>False leaves the pods running on their nodes.</summary>
     public bool Drains { get; init; } = true;
+
+    public TurnOptions Turn { get; init; } = new();
 
     /// <summary>Every component, including unchanged ones.</summary>
     /// <param name="versions">The running versions by host and component, where the files do not record them.</param>

@@ -16,9 +16,7 @@ namespace Ballast.Admin.Upgrades;
 /// <remarks>Only a host without a Node may come without an API.</remarks>
 internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClient? api, ISteps steps, TimeProvider time)
 {
-    private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(5);
-
-    private NodeMaintenance? _drain = target.IsNode ? NodeMaintenance.ForUpgrade(api!, target.Host.Name, time) : null;
+    private HostTurn? _turn = target.IsNode ? new(api!, target.Host.Name, target.Turn, steps, time) : null;
     private readonly DaemonBackup _backup = new(target.Host.Paths, target.Daemon);
     private readonly HostRollout _rollout = new(target.Host, scope, time);
 
@@ -29,43 +27,46 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
         var changes = target.Plan(new Dictionary<(string, string), string>()).Where(c => c.IsNeeded).ToList();
-        var isCordoned = _drain is not null && await _drain.IsUnderWayAsync(cancel);
+        var isCordoned = _turn is not null && await _turn.IsUnderWayAsync(cancel);
         var isUnderWay = _backup.Exists || isCordoned;
         if (changes.Count == 0 && !isUnderWay)
             return false;
         if (!isCordoned && (!target.Drains || changes.TrueForAll(IsOnlyOfVersion)))
-            _drain = null; // nothing restarts that its pods depend on
+            _turn = null; // nothing restarts that its pods depend on
         var node = target.IsNode ? await api!.Resources<V1Node>().FindAsync(null, Name, cancel) : null;
         var health = new DaemonHealth(target, scope, api, time) { NeedsPodNetwork = node?.LacksPodNetwork != true };
         Begin(isUnderWay);
+        var isHealthy = false;
         try
         {
-            if (_drain is not null)
-                await steps.RunAsync($"Drain {Name}", token => DrainAsync(_drain, token), cancel);
-            if (isUnderWay || changes.Any(c => c.Component != target.Daemon.Name))
-                await steps.RunAsync($"Change the static pods of {Name}", ManifestsAsync, cancel);
-            if (changes.Any(c => c.Component == target.Daemon.Name))
-                await RestartAsync($"Restart the {target.Daemon.Name} of {Name}", target.Daemon, health, cancel);
-            else
-                await health.WaitAsync(cancel);
+            await (_turn?.RunAsync(ChangeAsync, cancel) ?? ChangeAsync());
+            return true;
         }
-        catch (Exception failed) when (IsFailure(failed, cancel))
+        catch (Exception failed) when (!isHealthy && IsFailure(failed, cancel))
         {
             throw new ClusterException($"{Name}: {failed.ApiMessage}; {await UndoAsync(health, cancel)}")
             {
                 Hint = (failed as ClusterException)?.Hint,
             };
         }
-        if (_backup.Find()?.Command[0] is { } previous && previous != target.Daemon.Command[0])
-            new InstalledBuilds(target.Host.Paths).KeepForRollback(previous);
-        await EndAsync(cancel);
-        return true;
-    }
+        finally
+        {
+            if (isHealthy)
+                _backup.Delete();
+        }
 
-    private async Task<string> DrainAsync(NodeMaintenance node, CancellationToken cancel)
-    {
-        await node.AwaitReplicasAsync(steps, cancel);
-        return await node.DrainAsync(leaves: [], DrainTimeout, cancel);
+        async Task ChangeAsync()
+        {
+            if (isUnderWay || changes.Any(c => c.Component != target.Daemon.Name))
+                await steps.RunAsync($"Change the static pods of {Name}", ManifestsAsync, cancel);
+            if (changes.Any(c => c.Component == target.Daemon.Name))
+                await RestartAsync($"Restart the {target.Daemon.Name} of {Name}", target.Daemon, health, cancel);
+            else
+                await health.WaitAsync(cancel);
+            isHealthy = true;
+            if (_backup.Find()?.Command[0] is { } previous && previous != target.Daemon.Command[0])
+                new InstalledBuilds(target.Host.Paths).KeepForRollback(previous);
+        }
     }
 
     private static bool IsOnlyOfVersion(ComponentChange change) => change.Differences is [{ Kind: ChangeKind.KubernetesVersion }];
@@ -86,8 +87,8 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
 
     private async Task EndAsync(CancellationToken cancel)
     {
-        if (_drain is not null)
-            await steps.RunAsync($"Uncordon {Name}", _drain.ReturnAsync, cancel);
+        if (_turn is not null)
+            await steps.RunAsync($"Uncordon {Name}", _turn.ReturnAsync, cancel);
         _backup.Delete();
     }
 
@@ -139,11 +140,11 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
         var daemon = await ErrorOfAsync(DaemonAsync);
         var manifests = await ErrorOfAsync(OldManifestsAsync);
         if (manifests is not null && _rollout.Changed.Count > 0)
-            return $"{Name} is not wholly undone{(_drain is not null ? ", and stays cordoned" : "")}: {manifests}";
+            return $"{Name} is not wholly undone{(_turn is not null ? ", and stays cordoned" : "")}: {manifests}";
         if ((manifests ?? await ErrorOfAsync(() => health.WaitAsync(cancel))) is { } error)
         {
             var state = back.Count == 0 ? $"nothing of {Name} could be put back" : Sentence(back);
-            return $"{state}, and it is not well{(_drain is not null ? ", so it stays cordoned" : "")}: {daemon ?? error}";
+            return $"{state}, and it is not well{(_turn is not null ? ", so it stays cordoned" : "")}: {daemon ?? error}";
         }
         if (await ErrorOfAsync(() => EndAsync(cancel)) is { } refusal)
             steps.Warn($"{Name} stays cordoned until you run the same command again: {refusal}");

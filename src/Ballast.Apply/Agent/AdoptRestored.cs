@@ -46,10 +46,11 @@ internal sealed record AdoptRestored(ClusterDocuments Cluster, IReadOnlyList<str
                 await maps.TryDeleteAsync(space, name, map.Uid(), cancel);
         }
         var own = HostIdentity.NodeName(agent.Paths);
-        var nodes = (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items.Select(node => node.Name());
+        var nodes = (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items;
+        await NameLostClaimsAsync(api, [.. nodes.Where(node => Survivors.Contains(node.Name()))], agent.Steps, cancel);
         // A run that was killed may have deleted a Node and not its pods, which a new machine of that name would start.
         var bound = (await api.Resources<V1Pod>().ListAsync(new(FieldSelector: "spec.nodeName!="), cancel)).Items;
-        foreach (var node in nodes.Union(bound.Select(pod => pod.Spec.NodeName)))
+        foreach (var node in nodes.Select(node => node.Name()).Union(bound.Select(pod => pod.Spec.NodeName)))
         {
             if (node != own && !Survivors.Contains(node))
                 await ForgetHost.DeleteNodeAsync(api, node, cancel);
@@ -57,6 +58,17 @@ internal sealed record AdoptRestored(ClusterDocuments Cluster, IReadOnlyList<str
         foreach (var witness in await Witnesses.ListAsync(api, cancel))
             await Witnesses.ForgetAsync(api, witness.Name, cancel);
         return true;
+    }
+
+    private static async Task NameLostClaimsAsync(ApiClient api, IReadOnlyList<V1Node> survivors, ISteps steps, CancellationToken cancel)
+    {
+        var volumes = (await api.Resources<V1PersistentVolume>().ListAsync(ListScope.All, cancel)).Items;
+        if (NodeData.ClaimsWithoutMachine(survivors, volumes).ToList() is [_, ..] claims)
+            steps.Warn(
+                $"the data of these claims was on the old machines, so their pods cannot start: {string.Join(", ", claims)}. "
+                    + "Delete each claim and its workload, and then restore both from your backup of the volumes; "
+                    + "docs/production/storage.md has the steps"
+            );
     }
 
     /// <summary>Services and nodes have addresses from these ranges.</summary>

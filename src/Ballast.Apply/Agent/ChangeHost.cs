@@ -8,8 +8,10 @@ using Ballast.Admin.Upgrades;
 namespace Ballast.Apply.Agent;
 
 /// <summary>Removes those of this host's differences from the file that have this remedy.</summary>
-internal sealed record ChangeHost(HostDocuments Documents, Remedy Remedy) : Request<bool>
+internal sealed record ChangeHost(HostDocuments Documents, Remedy Remedy, TimeSpan DrainTimeout) : Request<bool>
 {
+    internal override TimeSpan Waits => DrainTimeout;
+
     protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         var host = Documents.On(agent);
@@ -35,6 +37,7 @@ internal sealed record ChangeHost(HostDocuments Documents, Remedy Remedy) : Requ
         var upgrade = new ClusterUpgrade(new MachineHostSet(paths, agent.Program, agent.Time), agent.Program, agent.Steps, agent.Time)
         {
             Patches = patches,
+            Turn = new() { DrainTimeout = DrainTimeout },
         };
         Task work = Documents.Entry.Role switch
         {

@@ -14,19 +14,20 @@ using k8s.Models;
 namespace Ballast.Apply.Agent;
 
 /// <summary>A drain that fails or is interrupted leaves no cordon: the user may well decide to keep the host.</summary>
-internal sealed record DrainNode(string Node) : Request<string>
+internal sealed record DrainNode(string Node, TurnOptions Options) : Request<string>
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan UncordonTimeout = TimeSpan.FromSeconds(10);
+
+    internal override TimeSpan Waits => Options.Longest;
 
     protected override async Task<string> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();
-        var node = NodeMaintenance.ForUpgrade(api, Node, agent.Time);
-        await node.AwaitReplicasAsync(agent.Steps, cancel);
+        var node = new HostTurn(api, Node, Options, agent.Steps, agent.Time);
+        await node.CheckAsync(cancel);
         try
         {
-            return await node.DrainAsync(leaves: [], Timeout, cancel);
+            return await node.DrainAsync(cancel);
         }
         catch
         {

@@ -113,7 +113,7 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 [JsonDerivedType(typeof(AddRevocations), nameof(AddRevocations))]
 [JsonDerivedType(typeof(RevokeFormerNode), nameof(RevokeFormerNode))]
 [JsonDerivedType(typeof(AwaitRevocations), nameof(AwaitRevocations))]
-[JsonDerivedType(typeof(AwaitReplicas), nameof(AwaitReplicas))]
+[JsonDerivedType(typeof(CheckTurn), nameof(CheckTurn))]
 [JsonDerivedType(typeof(DrainNode), nameof(DrainNode))]
 [JsonDerivedType(typeof(ResetHost), nameof(ResetHost))]
 [JsonDerivedType(typeof(ForgetHost), nameof(ForgetHost))]
@@ -165,6 +165,9 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 [JsonDerivedType(typeof(AwaitHealth), nameof(AwaitHealth))]
 internal abstract record Request
 {
+    /// <summary>For how long the user lets it wait, beside the usual limit for its work.</summary>
+    internal virtual TimeSpan Waits => TimeSpan.Zero;
+
     internal abstract Task<object> AnswerAsync(HostAgent agent, CancellationToken cancel);
 }
 

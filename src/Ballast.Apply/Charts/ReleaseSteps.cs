@@ -35,7 +35,7 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
             .. chart.Settings.TakeOwnership ? (string[])["--take-ownership"] : [],
         ];
 
-    /// <exception cref="ClusterException">It has failed. An upgrade has been rolled back, and a first install stays as it is.</exception>
+    /// <exception cref="ClusterException">It has failed. Only an upgrade has been rolled back, if the file allows it.</exception>
     public async Task InstallAsync(Chart chart, ReleaseFacts facts, CancellationToken cancel)
     {
         var history = await ReleaseHistory.ReadAsync(cluster.Api, chart.Release, cancel);
@@ -133,7 +133,10 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
         if (made is not { Status: "failed" } || made.Revision == history.Last?.Revision)
             throw new ClusterException($"release {chart.Release} has failed: {chart.WithoutValues(failure)}");
         var reasons = await ReasonsAsync(facts.Rendered!.Objects.Concat(facts.Hooks).Where(item => item.Pod is not null), cancel);
-        var outcome = history.Deployed is { } working ? await RollBackAsync(chart, working, cancel) : "is left as it is";
+        var outcome =
+            chart.Settings.RollbackOnFailure && history.Deployed is { } working
+                ? await RollBackAsync(chart, working, cancel)
+                : "is left as it is";
         throw new ClusterException(
             $"release {chart.Release} has failed, and {outcome}: {string.Join("; ", reasons.Append(chart.WithoutValues(failure)))}"
         );

@@ -70,11 +70,14 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
 
     public bool MayDowngrade { get; init; }
 
+    public bool HasHealthChecks { get; init; }
+
     /// <summary>With what the file itself says, and no facts yet.</summary>
     public static Survey Of(ClusterFile file) =>
         new(file.Cluster.ClusterName, [])
         {
             Configuration = file.Cluster,
+            HasHealthChecks = file.HealthChecks is not [],
             NamesBackups = file.Given.Contains("backups"),
             NamesChangeLog = file.Backups.NamesChangeLog,
             EncryptSecrets = file.Given.Contains("encryptSecrets") ? file.EncryptSecrets : null,

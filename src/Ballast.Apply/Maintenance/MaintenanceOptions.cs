@@ -10,7 +10,5 @@ public sealed record MaintenanceOptions(bool Patches, IReadOnlyList<string> Host
     /// <summary>How long a host may take to be healthy again. It is then overdue.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(15);
 
-    public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromMinutes(5);
-
     public string Command => Patches ? "patch" : "reboot";
 }

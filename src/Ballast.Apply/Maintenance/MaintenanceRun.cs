@@ -6,6 +6,7 @@ using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Machines;
 using Ballast.Apply.Plans;
+using Ballast.Apply.Steps;
 using Ballast.Client;
 using Ballast.Client.Remediation;
 using Ballast.ComponentBase.Waiting;
@@ -16,7 +17,14 @@ namespace Ballast.Apply.Maintenance;
 /// Patches and reboots hosts. The cluster's <see cref="MaintenanceRecord"/> says how far each is before anything is done to it, so any
 /// machine can go on after a killed run. A host's own shutdown hands over its leases, etcd's leadership and the virtual address.
 /// </summary>
-internal sealed class MaintenanceRun(ApiClient api, Fleet fleet, Survey survey, IApplyProgress progress, TimeProvider time)
+internal sealed class MaintenanceRun(
+    ApiClient api,
+    Fleet fleet,
+    Survey survey,
+    TurnOptions turns,
+    IApplyProgress progress,
+    TimeProvider time
+)
 {
     private static readonly TimeSpan UntilSpare = TimeSpan.FromMinutes(2);
 
@@ -51,7 +59,8 @@ internal sealed class MaintenanceRun(ApiClient api, Fleet fleet, Survey survey, 
     {
         foreach (var host in _record!.Left.Where(host => host.Value.IsBegun).Select(host => host.Key))
         {
-            await ReturnAsync(host, cancel);
+            await TurnOf(host).ReturnAsync(cancel);
+            await RemediationLog.ChangeAsync(api, log => log.WithRebooting(host, null), cancel);
             if (_record.Left[host].Boot is not null && survey.Hosts.FirstOrDefault(other => other.Name == host) is { } silenced)
                 await _planes.SilenceAsync(silenced, null, cancel);
         }
@@ -68,49 +77,46 @@ internal sealed class MaintenanceRun(ApiClient api, Fleet fleet, Survey survey, 
 
     private async Task RebootAsync(HostWork work, CancellationToken cancel)
     {
-        var (host, machine) = (work.Host, fleet[work.Host.Name].Machine.Host);
-        var boot = _record!.Left[host.Name].Boot;
+        var (host, boot) = (work.Host, _record!.Left[work.Host.Name].Boot);
         // A killed run may have recorded the boot, and not ended it.
-        if (boot is null || await TryReadBootAsync(host, cancel) == boot)
+        var isEnded = boot is not null && await TryReadBootAsync(host, cancel) != boot;
+        if (!isEnded)
         {
-            await PrepareAsync(work, cancel);
-            boot ??= await BootId.ReadAsync(machine, cancel) ?? throw new ClusterException("somebody else is shutting it down");
-            await _planes.SilenceAsync(host, _options.Timeout, cancel);
-            await RemediationLog.ChangeAsync(api, log => log.WithRebooting(host.Name, _planes.Now + _options.Timeout), cancel);
+            await RequireSpareAsync(work, cancel);
             await MaintenanceRecord.NoteAsync(api, host.Name, new(Reboots: true, IsBegun: true, boot), cancel);
-            if (await BootId.EndAsync(machine, boot, cancel) is { } refusal)
-            {
-                // It stays up, perhaps for hours, so it goes back into service.
-                await ReturnAsync(host.Name, cancel);
-                await _planes.SilenceAsync(host, null, cancel);
-                await MaintenanceRecord.NoteAsync(api, host.Name, new(Reboots: true), cancel);
-                throw new ClusterException($"it refuses to reboot ({refusal}); look for an inhibitor on it: systemd-inhibit --list");
-            }
         }
-        await progress.RunAsync(host.Name, "Wait until it is back", () => AwaitReturnAsync(host, boot, cancel));
-        await ReturnAsync(host.Name, cancel);
-        await _planes.SilenceAsync(host, null, cancel);
+        await (host.IsNode ? TurnOf(host.Name).RunAsync(ActAsync, cancel, isDrained: isEnded) : ActAsync());
+
+        async Task ActAsync()
+        {
+            var ended = isEnded ? boot! : await EndBootAsync(work, cancel);
+            await progress.RunAsync(host.Name, "Wait until it is back", () => AwaitReturnAsync(host, ended, cancel));
+            await ExpectAsync(host, absence: null, cancel);
+        }
     }
 
-    private async Task PrepareAsync(HostWork work, CancellationToken cancel)
+    /// <returns>The boot that it has been told to end.</returns>
+    private async Task<string> EndBootAsync(HostWork work, CancellationToken cancel)
     {
-        var (host, node) = (work.Host, new NodeMaintenance(api, work.Host.Name, time));
-        await RequireSpareAsync(work, cancel);
-        // A node that is cordoned already may be the very one that those replicas wait for.
-        if (host.IsNode && !_record!.Left[host.Name].IsBegun && await node.AwaitReplicasAsync(_record.Since, cancel) is { } late)
-            progress.Warn(host.Name, late);
-        await MaintenanceRecord.NoteAsync(api, host.Name, _record!.Left[host.Name] with { Reboots = true, IsBegun = true }, cancel);
-        string[] staying = [.. survey.Maintenance!.Pods.Where(pinned => !pinned.HasController).Select(pinned => pinned.Name)];
-        if (host.IsNode)
-            await progress.RunAsync(host.Name, "Drain", () => node.DrainAsync(staying, _options.DrainTimeout, cancel));
+        var (host, machine) = (work.Host, fleet[work.Host.Name].Machine);
         if (work.Updates.Updates.Count > 0)
-            await progress.RunAsync(host.Name, "Install the updates", () =>
-                fleet[host.Name].Machine.AskAsync(new InstallUpdates(work.Updates), cancel)
-            );
-        await fleet[host.Name].Machine.AskAsync(new AwaitPackages(), cancel);
+            await progress.RunAsync(host.Name, "Install the updates", () => machine.AskAsync(new InstallUpdates(work.Updates), cancel));
+        await machine.AskAsync(new AwaitPackages(), cancel);
         // That may have taken long enough for another host to fail.
         if (host.Role != ClusterFileRole.Worker)
             await RequireSpareAsync(work, cancel);
+        var boot = _record!.Left[host.Name].Boot
+            ?? await BootId.ReadAsync(machine.Host, cancel)
+            ?? throw new ClusterException("somebody else is shutting it down");
+        await ExpectAsync(host, _options.Timeout, cancel);
+        await MaintenanceRecord.NoteAsync(api, host.Name, new(Reboots: true, IsBegun: true, boot), cancel);
+        if (await BootId.EndAsync(machine.Host, boot, cancel) is not { } refusal)
+            return boot;
+        // It stays up, perhaps for hours, so it goes back into service.
+        await TurnOf(host.Name).ReturnAsync(cancel);
+        await ExpectAsync(host, absence: null, cancel);
+        await MaintenanceRecord.NoteAsync(api, host.Name, new(Reboots: true), cancel);
+        throw new ClusterException($"it refuses to reboot ({refusal}); look for an inhibitor on it: systemd-inhibit --list");
     }
 
     private async Task RequireSpareAsync(HostWork work, CancellationToken cancel)
@@ -134,11 +140,9 @@ internal sealed class MaintenanceRun(ApiClient api, Fleet fleet, Survey survey, 
         await RequireHealthyAsync();
         if (!host.IsNode)
             return;
-        if (!await new NodeMaintenance(api, host.Name, time).AwaitHeartbeatAsync(poll.Remaining, cancel))
+        if (!await TurnOf(host.Name).AwaitHeartbeatAsync(poll.Remaining, cancel))
             throw Overdue("its kubelet does not renew its Lease");
         await RequireHealthyAsync();
-        if (await new NodeMaintenance(api, host.Name, time).AwaitDaemonsAsync(cancel) is { } pod)
-            progress.Warn(host.Name, $"the pod {pod} of a DaemonSet is not ready");
 
         async Task RequireHealthyAsync()
         {
@@ -161,10 +165,18 @@ internal sealed class MaintenanceRun(ApiClient api, Fleet fleet, Survey survey, 
         }
     }
 
-    private async Task ReturnAsync(string host, CancellationToken cancel)
+    /// <summary>Tells the alerts and the self-healing for how long a host will be away; null if it is back.</summary>
+    private async Task ExpectAsync(SurveyedHost host, TimeSpan? absence, CancellationToken cancel)
     {
-        if (await new NodeMaintenance(api, host, time).ReturnAsync(cancel) is [_, ..] remark)
-            progress.Warn(host, remark);
-        await RemediationLog.ChangeAsync(api, log => log.WithRebooting(host, null), cancel);
+        await _planes.SilenceAsync(host, absence, cancel);
+        await RemediationLog.ChangeAsync(api, log => log.WithRebooting(host.Name, _planes.Now + absence), cancel);
     }
+
+    private HostTurn TurnOf(string node) =>
+        new(api, node, turns, new ProgressSteps(progress, node), time)
+        {
+            IsReboot = true,
+            Since = _record!.Since,
+            Leaves = [.. survey.Maintenance!.Pods.Where(pinned => !pinned.HasController).Select(pinned => pinned.Name)],
+        };
 }

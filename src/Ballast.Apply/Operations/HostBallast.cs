@@ -44,7 +44,7 @@ public sealed class HostBallast(SshHost host, Action<string>? warn = null)
         try
         {
             return JsonSerializer.Deserialize<T>(
-                await OutputAsync(agent with { Input = JsonSerializer.Serialize<Request>(request) }, cancel)
+                await OutputAsync(agent with { Input = JsonSerializer.Serialize<Request>(request) }, cancel, request.Waits)
             )!;
         }
         catch (ClusterException failed) when (OwnBuild is null)
@@ -173,9 +173,9 @@ public sealed class HostBallast(SshHost host, Action<string>? warn = null)
     private string? OnHost(string? hint) => hint is null ? null : $"on {host.Name}: {hint}";
 
     /// <summary>A failure does not name the host: the steps of <c>apply</c> do that.</summary>
-    private async Task<string> OutputAsync(ProcessSpec command, CancellationToken cancel)
+    private async Task<string> OutputAsync(ProcessSpec command, CancellationToken cancel, TimeSpan waits = default)
     {
-        var reply = await CallAsync(command with { Timeout = ChangeTimeout }, cancel);
+        var reply = await CallAsync(command with { Timeout = ChangeTimeout + waits }, cancel);
         foreach (var warning in reply.Warnings)
             warn?.Invoke(warning.Text);
         return reply.ExitCode == 0

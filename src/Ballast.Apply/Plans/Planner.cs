@@ -105,13 +105,15 @@ internal sealed class Planner
         Join(ClusterFileRole.ControlPlane, StepAction.JoinControlPlane);
         _steps.AddRange(etcd.Keys());
         Join(ClusterFileRole.Witness, StepAction.JoinWitness);
+        // Storage may heal only once a lost worker is replaced, and each upgrade waits for that.
+        if (_survey.HasHealthChecks)
+            AddWorkers(addOns);
         if (kubelets.GoFirst(Running))
             ConfigureKubelets(ClusterFileRole.ControlPlane, ClusterFileRole.Worker);
         UpgradeControlPlanes();
         ConfigureKubelets(ClusterFileRole.ControlPlane);
-        Join(ClusterFileRole.Worker, StepAction.JoinWorker);
-        _steps.AddRange(addOns.Images());
-        Label();
+        if (!_survey.HasHealthChecks)
+            AddWorkers(addOns);
         Remove(_roster.Unlisted.Where(k => k.IsAlive));
         ChangeWorkersAndCleanUp();
         _steps.AddRange(backups.Steps());
@@ -280,6 +282,13 @@ internal sealed class Planner
     {
         foreach (var host in _joining.Where(h => h.Role == role))
             Add(host, action, $"{(host.Facts!.IsEmpty ? "Join" : "Finish joining")} as a {HostChecks.Word(role)}");
+    }
+
+    private void AddWorkers(AddOnPlanner addOns)
+    {
+        Join(ClusterFileRole.Worker, StepAction.JoinWorker);
+        _steps.AddRange(addOns.Images());
+        Label();
     }
 
     private void UpgradeControlPlanes()

@@ -117,15 +117,33 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
         HostSetup SetupOf(string name) => HostSetup.Join(_file, fleet[name].Entry with { Name = name }, ticket);
     }
 
+    /// <summary>
+    /// The checks of its turn are made from here, so that no lock of the host or the cluster is held while storage heals.
+    /// </summary>
     private async Task UpgradeAsync(string name, CancellationToken cancel)
     {
-        if (fleet[name].Entry.Role == ClusterFileRole.Worker)
-            await ControlPlane.AskAsync(new AwaitReplicas(name), cancel);
+        var isChecked = fleet[name].Entry.IsNode && await CheckAsync();
         await ChangeAsync(name, Remedy.Upgrade, cancel);
+        if (isChecked && _file.HealthChecks is not [])
+            await CheckAsync();
+
+        async Task<bool> CheckAsync()
+        {
+            if (_file.HealthChecks is [] && fleet[name].Entry.Role != ClusterFileRole.Worker)
+                return false;
+            var check = fleet.ControlPlane!.Ballast.AskAsync(new CheckTurn(name, inputs.Options.TurnFor(_file)), cancel, inTurn: false);
+            if (_file.HealthChecks is not [])
+                await progress.RunAsync(name, "Wait for the health checks", () => check);
+            return await check;
+        }
     }
 
     private Task<bool> ChangeAsync(string name, Remedy remedy, CancellationToken cancel) =>
-        this[name].AskAsync(new ChangeHost(HostDocuments.Of(_file, fleet[name].Entry, name, survey.Cluster), remedy), cancel);
+        this[name]
+            .AskAsync(
+                new ChangeHost(HostDocuments.Of(_file, fleet[name].Entry, name, survey.Cluster), remedy, inputs.Options.DrainTimeout),
+                cancel
+            );
 
     private static async Task SetUpAsync(Machine machine, Unfinished work, HostSetup setup, CancellationToken cancel)
     {

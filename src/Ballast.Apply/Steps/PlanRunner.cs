@@ -147,7 +147,7 @@ internal sealed class PlanRunner(
     private async Task RemoveAsync(KnownHost known, CancellationToken cancel)
     {
         if (known.Node is { IsAlive: true })
-            await hosts.ControlPlane.AskAsync(new DrainNode(known.Name), cancel);
+            await hosts.ControlPlane.AskAsync(new DrainNode(known.Name, options.TurnFor(addOns?.File)), cancel);
         await hosts[known.Name].AskAsync(new ResetHost(Force: known.Member is { IsHealthy: false }), cancel);
         await ForgetAsync(known, cancel);
         await hosts.ReleaseAsync(known.Name, cancel);

@@ -6,6 +6,7 @@ using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Eviction;
+using Ballast.Kubelet.Pods;
 using k8s;
 
 namespace Ballast.Kubelet.Configuration;
@@ -220,6 +221,15 @@ internal sealed class KubeletFlags(Settings settings)
         fields["evictionSoft"] = Thresholds(options.Resources.EvictionSoft);
         fields["registerWithTaints"] = JsonNode.Parse(KubernetesJson.Serialize(options.Node.Taints));
         fields["shutdownGracePeriodCriticalPods"] = GoDuration.Format(options.Resources.ShutdownGracePeriodCriticalPods);
+        fields["shutdownGracePeriodByPodPriority"] = new JsonArray([
+            .. options.Resources.ShutdownGracePeriodByPodPriority.Select(group => new JsonObject
+            {
+                ["priority"] = group.Priority,
+                ["shutdownGracePeriodSeconds"] = (long)group.GracePeriod.TotalSeconds,
+            }),
+        ]);
+        if (options.Resources.ShutdownGracePeriodByPodPriority is not [])
+            (fields["shutdownGracePeriod"], fields["shutdownGracePeriodCriticalPods"]) = ("0s", "0s");
         fields["podLogsDir"] = options.PodLogsFolder;
         return fields;
 

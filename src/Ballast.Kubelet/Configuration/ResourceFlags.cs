@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
@@ -108,6 +109,13 @@ internal sealed partial class ResourceFlags(Settings settings)
         zeroIsUnset: false
     );
 
+    private readonly Setting<IReadOnlyList<string>> _shutdownGroups = settings.List(
+        null,
+        "shutdownGracePeriodByPodPriority",
+        read: groups =>
+            groups.Items().Select(group => $"{group["priority"].Number() ?? 0}={group["shutdownGracePeriodSeconds"].Number() ?? 0}")
+    );
+
     public int[] ReservedCpus => field ??= _cpus.Parse(CpuSet.Parse) ?? [];
 
     public ResourceOptions Read()
@@ -134,6 +142,7 @@ internal sealed partial class ResourceFlags(Settings settings)
                 ? _maximumAge.Demand(age => age > _minimumAge.Value, "must be above imageMinimumGCAge")
                 : null,
             AllowedUnsafeSysctls = _sysctls.Value,
+            ShutdownGracePeriodByPodPriority = ShutdownGroups(),
             ShutdownGracePeriod = _shutdown.Value,
             ShutdownGracePeriodCriticalPods = _shutdownCritical.IsSet ? critical : _shutdown.Value / 3,
         };
@@ -147,6 +156,22 @@ internal sealed partial class ResourceFlags(Settings settings)
 
     private static IEnumerable<string> ThresholdsAsFlag(ConfigurationField field) =>
         field.Entries().Select(t => $"{t.Key}<{t.Value.Text()}");
+
+    private List<ShutdownGroup> ShutdownGroups()
+    {
+        List<ShutdownGroup> groups =
+        [
+            .. from text in _shutdownGroups.Value
+            let numbers = Array.ConvertAll(text.Split('='), number => int.Parse(number, CultureInfo.InvariantCulture))
+            orderby numbers[0]
+            select new ShutdownGroup(numbers[0], TimeSpan.FromSeconds(numbers[1])),
+        ];
+        if (groups.Exists(group => group.GracePeriod < TimeSpan.Zero))
+            _shutdownGroups.Refuse("must have no negative shutdownGracePeriodSeconds");
+        if (groups is not [] && new[] { _shutdown, _shutdownCritical }.Any(period => period.IsSet && period.Value > TimeSpan.Zero))
+            _shutdownGroups.Refuse("cannot be combined with shutdownGracePeriod or shutdownGracePeriodCriticalPods");
+        return groups;
+    }
 
     private List<Threshold> Hard()
     {

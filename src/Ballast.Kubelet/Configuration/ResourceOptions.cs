@@ -47,4 +47,10 @@ internal sealed record ResourceOptions
 
     /// <summary>The last part of that, which is for critical pods.</summary>
     public TimeSpan ShutdownGracePeriodCriticalPods { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>In place of those two, from the lowest priority up.</summary>
+    public IReadOnlyList<ShutdownGroup> ShutdownGracePeriodByPodPriority { get; init; } = [];
 }
+
+/// <summary>The pods from this priority up to that of the next group.</summary>
+internal sealed record ShutdownGroup(int Priority, TimeSpan GracePeriod);

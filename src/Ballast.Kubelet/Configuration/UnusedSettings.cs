@@ -37,7 +37,6 @@ internal static class UnusedSettings
         new("memoryManagerPolicy", "memory-manager-policy", NoManagers, "None"),
         new("topologyManagerPolicy", "topology-manager-policy", NoManagers, "none"),
         new("enableControllerAttachDetach", "enable-controller-attach-detach", "the controller manager attaches volumes", "true"),
-        new("shutdownGracePeriodByPodPriority", null, "use shutdownGracePeriod and shutdownGracePeriodCriticalPods"),
         new(null, "config-dir", "put all settings into --config"),
         new(null, "exit-on-lock-contention", Lock, "false"),
     ];

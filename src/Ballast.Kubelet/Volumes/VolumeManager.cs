@@ -51,6 +51,12 @@ internal sealed class VolumeManager
     /// <summary>Whether a CSI driver still has to unpublish a volume of this pod.</summary>
     public bool IsPublished(string podUid) => _folders.Volumes(podUid, PodFolders.Csi).Length > 0;
 
+    public bool HasNetworkVolumes(string podUid) => IsPublished(podUid) || _folders.Volumes(podUid, NfsVolumes.Kind).Length > 0;
+
+    /// <summary>Until then, the controller does not detach what was unmounted.</summary>
+    public bool HasReportedUnmounts =>
+        !(_node.Current?.Status?.VolumesInUse ?? []).Except(_records.All.Select(record => record.UniqueName)).Any();
+
     /// <summary>Sets up a <c>persistentVolumeClaim</c>, <c>ephemeral</c> or <c>csi</c> volume. Safe to repeat.</summary>
     public async Task<MountedVolume> SetUpAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
     {

@@ -209,7 +209,10 @@ public sealed class LabApply(
     {
         AtomicFile.Write(UnfinishedUpgrade, "", AtomicFile.Public);
         var hosts = new LabHostSet(directory, program, time) { IsInsideUp = true };
-        await new ClusterUpgrade(hosts, program, steps, time).ApplyAsync(ConfigurationChange.OfClusterFile(wanted), cancel);
+        await new ClusterUpgrade(hosts, program, steps, time) { Turn = options.TurnFor(file?.AddOns.File) }.ApplyAsync(
+            ConfigurationChange.OfClusterFile(wanted),
+            cancel
+        );
         if (directory.Load() is { FromFile: { } old } spec)
             directory.Save(
                 spec with

@@ -38,6 +38,7 @@ internal sealed class ApplyCommand
 
     private readonly Option<int> _maxUnavailable = Limit("--max-unavailable", 1, "How many workers are drained and upgraded at once.");
 
+    private readonly Option<string> _drainTimeout = MaintenanceCommand.DrainTimeout();
     private readonly Option<string[]> _packages = new("--package")
     {
         Description = "This build's .tar.gz for hosts with another processor. Can be given several times.",
@@ -92,6 +93,7 @@ internal sealed class ApplyCommand
             _downgrade,
             _parallel,
             _maxUnavailable,
+            _drainTimeout,
             _packages,
             _archives,
             _restoreFrom,
@@ -198,6 +200,7 @@ internal sealed class ApplyCommand
             Downgrade = result.GetValue(_downgrade),
             Parallel = result.GetValue(_parallel),
             MaxUnavailable = result.GetValue(_maxUnavailable),
+            DrainTimeout = MaintenanceCommand.DurationOf(result, _drainTimeout),
             Packages = result.GetValue(_packages) ?? [],
             Archives = result.GetValue(_archives),
             Restore = from is null ? null : new(from, backup, key, result.GetValue(_rehearse), _to.Of(result)),

@@ -26,7 +26,7 @@ internal sealed class MaintenanceCommand
     private readonly Option<bool> _abort = new("--abort") { Description = "Give up a run that has not finished, and uncordon its nodes." };
     private readonly Option<int> _maxUnavailable = ApplyCommand.Limit("--max-unavailable", 1, "How many workers of one zone go at once.");
     private readonly Option<string> _timeout = Duration("--timeout", "15m", "How long a host may take to be healthy again.");
-    private readonly Option<string> _drainTimeout = Duration("--drain-timeout", "5m", "How long the drain of a node may take.");
+    private readonly Option<string> _drainTimeout = DrainTimeout();
 
     private readonly Option<string[]> _packages = new("--package")
     {
@@ -65,13 +65,13 @@ internal sealed class MaintenanceCommand
         {
             Aborts = result.GetValue(_abort),
             Timeout = DurationOf(result, _timeout),
-            DrainTimeout = DurationOf(result, _drainTimeout),
         };
         if (maintenance is { Aborts: true, Hosts.Count: > 0 })
             throw new ClusterException("--abort gives up the whole run: name no hosts", 2);
         var options = new ApplyOptions(AppContext.BaseDirectory, new AddOnComponents())
         {
             DryRun = result.GetValue(_dryRun),
+            DrainTimeout = DurationOf(result, _drainTimeout),
             MaxUnavailable = result.GetValue(_maxUnavailable),
             Packages = result.GetValue(_packages) ?? [],
         };
@@ -89,6 +89,8 @@ internal sealed class MaintenanceCommand
         return 0;
     }
 
+    internal static Option<string> DrainTimeout() => Duration("--drain-timeout", "5m", "How long the drain of a node may take.");
+
     private static Option<string> Duration(string name, string usual, string description) =>
         new(name)
         {
@@ -97,7 +99,7 @@ internal sealed class MaintenanceCommand
             HelpName = "DURATION",
         };
 
-    private static TimeSpan DurationOf(ParseResult result, Option<string> option) =>
+    internal static TimeSpan DurationOf(ParseResult result, Option<string> option) =>
         GoDuration.TryParse(result.GetValue(option)!, out var duration)
         && duration >= TimeSpan.FromSeconds(1)
         && duration <= TimeSpan.FromHours(24)

@@ -361,6 +361,13 @@ public sealed class PlannerTests
     }
 
     [Fact]
+    public void A_lost_worker_is_replaced_before_any_upgrade_waits_for_health_checks() =>
+        Assert.Matches(
+            "JoinWorker w1.*UpgradeControlPlane",
+            (Scene.Running("cp1 w1").Wiped("w1").Outdated("cp1") with { HasHealthChecks = true }).Steps
+        );
+
+    [Fact]
     public void A_file_that_says_nothing_of_backups_leaves_them_in_their_bucket()
     {
         var bucket = new BackupSetup(new("0 0 * * *", 7, "s3://bucket/prod"), "key", "credentials");

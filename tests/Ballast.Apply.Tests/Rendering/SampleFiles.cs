@@ -73,7 +73,7 @@ internal sealed class SampleFiles : IDisposable
             [nameof(BackupPlanner)] = "backups",
             [nameof(MonitoringPlanner)] = "monitoring",
             [nameof(AddOnPlanner)] = "manifests charts images ingress",
-            ["the command itself"] = "ssh allowEvenEtcd",
+            ["the command itself"] = "ssh allowEvenEtcd healthChecks",
             ["up"] = "controlPlanes workers zones topology loadBalancer network runtime routedZones dualStack tracing",
         };
 

@@ -28,6 +28,7 @@ internal static class Objects
         Resource("batch/v1", "CronJob", "cj"),
         Resource("rbac.authorization.k8s.io/v1", "ClusterRole", "role", isNamespaced: false, hasStatus: false),
         Resource("certificates.k8s.io/v1", "CertificateSigningRequest", "csr", isNamespaced: false),
+        Resource("apiextensions.k8s.io/v1", "CustomResourceDefinition", "crd", isNamespaced: false),
         Resource("example.com/v1", "Database", "db"),
     ];
 

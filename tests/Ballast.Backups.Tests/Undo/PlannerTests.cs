@@ -10,6 +10,7 @@ namespace Ballast.Backups.Tests.Undo;
 public sealed class PlannerTests
 {
     private const string Claim = "pvc/data-db-0 {spec: {volumeName: v}}";
+    private const string Definition = "crd/databases.example.com";
     private const string Second = "pvc/data-db-1 {spec: {volumeName: w}}";
     private const string Scaler = "hpa/web {spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}}";
     private const string SetScaler = "hpa/db {spec: {scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: db}}}";
@@ -27,6 +28,29 @@ public sealed class PlannerTests
                 "create persistentvolumeclaim/data-db-0: with the data of persistentvolume/v, which this undo retains first",
                 "create persistentvolume/v",
             ]
+        ),
+        ["an operator's state is neither reverted, pruned nor brought back"] = new(
+            [Definition, Written("db/stale", 1), Written("db/rebuilt owner=db/stale", 1), Written("db/mine", 1, by: "helm")],
+            [Definition, Written("db/stale", 2), Written("db/new", 1), Written("db/mine", 2, by: "helm")],
+            "ns/shop --prune",
+            [
+                "revert database/mine",
+                "skip database/stale: it is state that manager keeps",
+                "skip database/rebuilt: it is state",
+                "skip database/new: it did not exist then, but it is state",
+            ]
+        ),
+        ["an operator's state is reverted if it is named"] = new(
+            [Definition, Written("db/stale", 1)],
+            [Definition, Written("db/stale", 2)],
+            "db/stale",
+            ["revert database/stale"]
+        ),
+        ["an operator's state comes back with its owner"] = new(
+            [Definition, Written("db/other", 1), Written("db/volume", 1), Written("db/replica owner=db/volume", 1)],
+            [Definition, Written("db/other", 1)],
+            "ns/shop",
+            ["create database/volume", "create database/replica"]
         ),
         ["a volume terminates under its claim"] = new(
             [Claim, Volume("Delete")],
@@ -472,6 +496,10 @@ public sealed class PlannerTests
             ' ',
             ':'
         );
+
+    private static string Written(string line, int value, string by = "manager") =>
+        $"{line} {{spec: {{n: {value}}}, metadata: {{managedFields: [{{manager: {by}, fieldsV1: {{'f:spec': {{'.': {{}}}}}}}}, "
+        + "{manager: manager, subresource: status, fieldsV1: {'f:status': {}}}]}}";
 
     private static List<UndoStep> Plan(Case given)
     {

@@ -82,6 +82,7 @@ public sealed class TenantTests(ContainerCluster fixture) : ApplicationTest(fixt
 
         Assert.Equal("closed\n", await KnockAsync());
         await OnNodeAsync("busybox nc -w 5 127.0.0.1 8098 -e true");
+        await OnNodeAsync("iptables -t mangle -S KUBE-IPTABLES-HINT || nft list chain ip mangle KUBE-IPTABLES-HINT");
         await OnNodeAsync("grep -x 0 /proc/sys/net/ipv6/conf/cni0/accept_ra");
 
         // With as many rules as before, the kubelet leaves the table alone.

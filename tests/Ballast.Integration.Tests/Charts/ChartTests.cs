@@ -101,6 +101,10 @@ public sealed class ChartTests : IDisposable
         );
         Assert.Contains("after revision 4 was interrupted", (await UpAsync(WithValues("password: x"))).Output, StringComparison.Ordinal);
         Assert.EndsWith("superseded failed deployed", await HistoryAsync(), StringComparison.Ordinal);
+
+        await RefusedAsync(WithValues($"password: x, {Nowhere}", "timeout: 2s, rollbackOnFailure: false"), "is left as it is");
+        Assert.EndsWith("deployed failed", await HistoryAsync(), StringComparison.Ordinal);
+        await UpAsync(WithValues("password: x"));
     }
 
     private async Task UndoesChangesOfOthersAsync()

@@ -152,6 +152,10 @@ public sealed class UpWithFileTests : IDisposable
         await cluster.KubectlWithAsync("apiVersion: v1\nkind: Node\nmetadata: {name: foreign}", "create", "-f", "-");
         Assert.Equal("cp:ssd:x foreign:: old:: ", await cluster.KubectlAsync("get", "nodes", "-o", Nodes));
 
+        const string Check = "healthChecks: [{apiVersion: v1, kind: Node, selector: theirs, condition: has(spec.healed), timeout: 1s}]";
+        Write("cluster.yaml", $"{Check}\n{Plane}, labels: {{disk: ssd}}}}");
+        Assert.Matches("does not hold for Node cp", (await cluster.BallastAsync("up", "-f", file)).Error);
+
         Write("apps/map.yaml", "");
         Write("cluster.yaml", Plane + "}\n- {address: 192.0.2.22, name: new, labels: {disk: hdd}}");
         var changed = await cluster.UpAgainAsync("-f", file);

@@ -74,6 +74,7 @@ public sealed class UpgradeRehearsalTests : IDisposable
             ["drain default/db", "drain default/pinned", "invalid default/lax", "unreadable default/torn"],
             findings.Keys.Order(StringComparer.Ordinal)
         );
+        Assert.Matches("default/osd: .*no operator of CephCluster", $"{JsonNode.Parse(run.Output)!["notChecked"]}");
         Assert.Contains("needs 2 healthy pods and has 2", findings["drain default/db"], StringComparison.Ordinal);
         Assert.StartsWith("blocks worker-1: no new pod can run elsewhere", findings["drain default/pinned"], StringComparison.Ordinal);
         (await cluster.EtcdctlAsync("del", "/registry/limitranges/default/torn")).MustSucceed();

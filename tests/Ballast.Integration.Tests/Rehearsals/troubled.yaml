@@ -21,6 +21,24 @@ kind: PodDisruptionBudget
 metadata: {name: pinned}
 spec: {maxUnavailable: 1, selector: {matchLabels: {app: pinned}}}
 ---
+# Its operator would lift this one.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: osd
+  ownerReferences: [{apiVersion: ceph.rook.io/v1, kind: CephCluster, name: ceph, uid: ceph}]
+spec: {minAvailable: 1, selector: {matchLabels: {app: osd}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: osd}
+spec:
+  selector: {matchLabels: {app: osd}}
+  template:
+    metadata: {labels: {app: osd}}
+    spec:
+      containers: [{name: osd, image: osd}]
+---
 # 1.36 lets the empty reference pass.
 apiVersion: apps/v1
 kind: Deployment

@@ -205,6 +205,8 @@ public sealed class KubeletConfigurationTests
     [InlineData("systemReserved: {gpu: 1}", "\"gpu\" cannot be reserved")]
     [InlineData("evictionSoft: {memory.available: 1Gi}", "--eviction-soft-grace-period=memory.available=")]
     [InlineData("imageGCLowThresholdPercent: 90", "must be below")]
+    [InlineData("shutdownGracePeriodByPodPriority: [{priority: 1}]\nshutdownGracePeriod: 1m", "cannot be combined")]
+    [InlineData("shutdownGracePeriodByPodPriority: [{shutdownGracePeriodSeconds: -1}]", "no negative")]
     [InlineData("shutdownGracePeriodCriticalPods: 1m", "from 0s to shutdownGracePeriod")]
     [InlineData("registerWithTaints: [{effect: NoSchedule}]", "is not key=value:effect")]
     [InlineData("tlsCipherSuites: [AES]", "not a cipher suite")]

@@ -9,7 +9,13 @@ namespace Ballast.Backups.Undo.Planning;
 /// revisions are.
 /// </summary>
 /// <param name="plan">The steps for the objects of the past, which this completes.</param>
-internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions options, OrderedDictionary<ObjectId, UndoStep> plan)
+internal sealed class Pruning(
+    ClusterState past,
+    ClusterState live,
+    UndoOptions options,
+    OperatorState state,
+    OrderedDictionary<ObjectId, UndoStep> plan
+)
 {
     private const string DataNote = "its data may be deleted too, beyond any undo";
 
@@ -81,6 +87,8 @@ internal sealed class Pruning(ClusterState past, ClusterState live, UndoOptions 
             return Keep(item, $"{why}, but {set} uses it");
         if (item.Controller is { } owner and not "StatefulSet")
             return Keep(item, $"{why}; it is left to its {owner}");
+        if (state.WhyLeft(item) is { } left)
+            return Keep(item, $"{why}, but {left}");
         if (isLaterRelease && (options.Prune || !item.IsProtected))
             return Delete(item, "Helm would take this later revision for the deployed one");
         return options.Prune ? Delete(item, why) : Keep(item, $"{why}; --prune deletes it");

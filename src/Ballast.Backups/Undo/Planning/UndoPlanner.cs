@@ -31,14 +31,15 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
     {
         var volumes = new VolumeData(Past, Live, DeletedVolumes) { Unknown = UnknownVolumes };
         var scope = new UndoScope(Past, Live, volumes, selection);
+        var state = new OperatorState(Live, selection);
         var plan = new OrderedDictionary<ObjectId, UndoStep>();
         foreach (var item in scope.Then.Where(item => !Derived.Is(item, Past)))
         {
             if (StepFor(item, scope, volumes) is { } step)
-                plan[item.Id] = step;
+                plan[item.Id] = (step.WritesObject || step.Problem is not null) && state.WhyLeft(item) is { } why ? Skip(item, why) : step;
         }
         HoldBackSets(plan);
-        new Pruning(Past, Live, Options, plan).Plan(scope);
+        new Pruning(Past, Live, Options, state, plan).Plan(scope);
         KeepVolumesOfPruned(plan, scope);
         foreach (var revision in scope.Then.Where(item => IsNeededRevision(item, plan)).ToList())
             plan[revision.Id] = Create(revision, CreationOf(revision));

@@ -1,5 +1,6 @@
 using Ballast.Admin;
 using Ballast.Admin.Rollouts;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
@@ -168,12 +169,26 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
     private void Block(Guarded budget, string nodes, string why)
     {
         lock (Findings)
-            Findings.Add(new("drain", Breaks: true, Budgets, budget.Name, $"blocks {nodes}: {why}"));
+        {
+            if (budget.Operator is { } kind)
+                NotChecked.Add($"the budget {budget.Name}: it blocks {nodes} in the copy, where no operator of {kind} can lift it");
+            else
+                Findings.Add(new("drain", Breaks: true, Budgets, budget.Name, $"blocks {nodes}: {why}"));
+        }
     }
 
     /// <param name="Pods">Those that a drain has to ask it for.</param>
     private sealed record Guarded(V1PodDisruptionBudget Budget, IReadOnlyList<V1Pod> Pods)
     {
         public string Name => $"{ObjectKey.Of(Budget)}";
+
+        /// <summary>
+        /// The custom kind that owns it or its pods. Rook, Longhorn and databases change such a budget when a node is cordoned.
+        /// </summary>
+        public string? Operator =>
+            Pods.SelectMany(pod => pod.OwnerReferences() ?? [])
+                .Concat(Budget.OwnerReferences() ?? [])
+                .FirstOrDefault(owner => owner.ApiVersion.Contains('.', StringComparison.Ordinal))
+                ?.Kind;
     }
 }

@@ -1,0 +1,74 @@
+using Ballast.Admin.Configuration;
+using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Selectors;
+using Ballast.Client;
+using Ballast.Client.Discovery;
+using Ballast.ComponentBase.Flags;
+using k8s.Autorest;
+
+namespace Ballast.Admin.Rollouts;
+
+/// <summary>Waits until all of the file's <c>healthChecks</c> hold at once.</summary>
+internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> checks, TimeProvider time)
+{
+    private const int MostNames = 3;
+
+    private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(2);
+
+    private readonly ResourceDiscovery _kinds = new(api, time);
+
+    /// <exception cref="ClusterException">One still fails after its timeout. The message names its objects.</exception>
+    public async Task<string> WaitAsync(CancellationToken cancel)
+    {
+        var begun = time.GetTimestamp();
+        var failedAt = checks.Select(_ => begun).ToArray();
+        for (; ; await Task.Delay(PollEvery, time, cancel))
+        {
+            var failures = await Task.WhenAll(checks.Select(check => FailureAsync(check, cancel)));
+            var (now, isOpen) = (time.GetTimestamp(), true);
+            foreach (var (i, check) in checks.Index())
+            {
+                if (failures[i] is not null && time.GetElapsedTime(begun) >= check.Timeout)
+                    throw Failed(check, failures[i]!);
+                failedAt[i] = failures[i] is null ? failedAt[i] : now;
+                isOpen &= failures[i] is null && time.GetElapsedTime(failedAt[i], now) >= check.StableFor;
+            }
+            if (isOpen)
+                return "";
+        }
+    }
+
+    private static ClusterException Failed(ObjectCheck check, string failure) =>
+        new($"a health check still fails after {GoDuration.Format(check.Timeout)}, so no further node is drained: {failure}")
+        {
+            Hint = "wait until that is healthy, or change healthChecks in the cluster's file",
+        };
+
+    /// <summary>No object is a failure too: a misspelled check must not pass.</summary>
+    private async Task<string?> FailureAsync(ObjectCheck check, CancellationToken cancel)
+    {
+        try
+        {
+            if (await _kinds.FindAsync(GroupVersion.Parse(check.ApiVersion).WithKind(check.Kind), cancel) is not { } served)
+                return $"the cluster has no kind {check.Kind} in {check.ApiVersion}";
+            if (!served.IsNamespaced && check.Namespace is not null)
+                return $"a {check.Kind} has no namespace";
+            var selector = LabelSelector.Parse(check.Selector);
+            var objects = (await served.Client.ListDocumentsAsync(check.Namespace, cancel))
+                .Where(item => selector.Matches(item.Labels))
+                .ToList();
+            var failing = check.Failures(objects).ToList();
+            var more = failing.Count > MostNames ? $" and {failing.Count - MostNames} more" : "";
+            return objects is [] ? $"it matches no {check.Kind}"
+                : failing is [] ? null
+                : $"\"{check.Condition.Trim()}\" does not hold for {check.Kind} {string.Join(", ", failing.Take(MostNames))}{more}";
+        }
+        catch (Exception silent)
+            when (silent is HttpOperationException or HttpRequestException or IOException or TimeoutException or OperationCanceledException
+                && !cancel.IsCancellationRequested
+            )
+        {
+            return $"{check.Kind} cannot be listed: {silent.ApiMessage}";
+        }
+    }
+}
