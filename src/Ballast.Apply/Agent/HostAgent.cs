@@ -133,6 +133,7 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 [JsonDerivedType(typeof(CompareHost), nameof(CompareHost))]
 [JsonDerivedType(typeof(ChangeHost), nameof(ChangeHost))]
 [JsonDerivedType(typeof(MoveHost), nameof(MoveHost))]
+[JsonDerivedType(typeof(DescribeKeys), nameof(DescribeKeys))]
 [JsonDerivedType(typeof(ReadSharedKeys), nameof(ReadSharedKeys))]
 [JsonDerivedType(typeof(TakeSharedKeys), nameof(TakeSharedKeys))]
 [JsonDerivedType(typeof(CopyFiles), nameof(CopyFiles))]

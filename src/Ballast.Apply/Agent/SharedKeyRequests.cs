@@ -1,5 +1,6 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rotations;
+using Ballast.Admin.Status;
 
 namespace Ballast.Apply.Agent;
 
@@ -17,4 +18,13 @@ internal sealed record TakeSharedKeys(Dictionary<string, string> Files) : Reques
         await new KeyCatchUp(HostIdentity.Read(agent.Paths), agent.Steps, agent.Time).RunAsync(Files, cancel);
         return true;
     }
+}
+
+/// <summary>
+/// Needs no API, which a control plane with old CAs does not reach. <c>-f</c> sends it to the installed program: keep its name.
+/// </summary>
+internal sealed record DescribeKeys : Request<SharedKeys[]>
+{
+    protected override Task<SharedKeys[]> RunAsync(HostAgent agent, CancellationToken cancel) =>
+        Task.FromResult<SharedKeys[]>(SharedKeys.Of(HostIdentity.Read(agent.Paths).Name, agent.Paths) is { } keys ? [keys] : []);
 }

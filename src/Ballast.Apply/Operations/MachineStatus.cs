@@ -6,6 +6,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Status;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Ssh;
 using Ballast.Monitoring.Doctor;
 
@@ -38,7 +39,12 @@ public sealed class MachineStatus(ClusterMachines machines)
             .Select(answer => answer.Problem ?? answer.Value)
             .OfType<string>()
             .Where(problem => !status.Problems.Any(said => said.EndsWith(problem, StringComparison.Ordinal)));
-        return status with { Problems = [.. status.Problems, .. unsaid] };
+        var keys = await KeysAsync(answers, cancel);
+        return status with
+        {
+            Keys = keys,
+            Problems = [.. SharedKeys.Problems(keys).Select(problem => problem.Sentence), .. status.Problems, .. unsaid],
+        };
     }
 
     /// <exception cref="ClusterException">No control plane can tell.</exception>
@@ -47,7 +53,8 @@ public sealed class MachineStatus(ClusterMachines machines)
         var own = ClusterMachines.OnEachAsync([.. machines.Hosts.Except(machines.ControlPlanes)], OwnAsync, cancel);
         var etcd = await EtcdHostsAsync(cancel);
         var views = await ClusterMachines.OnEachAsync(machines.ControlPlanes, AskAsync, cancel);
-        return Merge(views, await own);
+        var (diagnosis, keys) = (Merge(views, await own), SharedKeys.Problems(await KeysAsync(views, cancel)));
+        return diagnosis with { Findings = [.. keys.Select(Finding.Of).Concat(diagnosis.Findings).OrderByDescending(f => f.Severity)] };
 
         async Task<Diagnosis> AskAsync(SshHost host, CancellationToken token)
         {
@@ -64,6 +71,17 @@ public sealed class MachineStatus(ClusterMachines machines)
                 return await new HostBallast(host).AskAsync<Diagnosis>(["doctor"], token);
             }
         }
+    }
+
+    /// <summary>Of each control plane that SSH has reached. A build before 0.12.0 cannot tell, and is left out.</summary>
+    private static async Task<SharedKeys[]> KeysAsync<T>(IEnumerable<HostAnswer<T>> asked, CancellationToken cancel)
+    {
+        var answers = await ClusterMachines.OnEachAsync(
+            [.. asked.Where(answer => answer.Failure is not SshException).Select(answer => answer.Host).Where(IsControlPlane)],
+            (host, token) => new HostBallast(host).AskAsync(new DescribeKeys(), token, inTurn: false),
+            cancel
+        );
+        return [.. answers.SelectMany(answer => answer.Value ?? [])];
     }
 
     /// <summary>A build that knows no revocations cannot say so itself.</summary>
@@ -106,10 +124,8 @@ public sealed class MachineStatus(ClusterMachines machines)
             .Where(host => !best.Hosts.Any(known => IPAddress.TryParse(known.Address, out var at) && at.Equals(host.Entry.Address)))
             .Select(host => $"{host.Name} is in the file, but not in the cluster; try: ballast apply{flags}");
         EncryptionKeyStatus[] keys = [.. views.SelectMany(view => view.Value!.EncryptionKeys)];
-        SharedKeys[] shared = [.. views.SelectMany(view => view.Value!.Keys)];
         return best with
         {
-            Keys = shared,
             Hosts = [.. best.Hosts.Select(host => IsSilent(host, best, answers) ? host with { State = HostStatus.Unreachable } : host)],
             Certificates = [.. given.SelectMany(answer => answer.Value!.Certificates).OrderBy(certificate => certificate.NotAfter)],
             HostProblems = [.. given.SelectMany(answer => answer.Value!.HostProblems).DistinctBy(problem => problem.Summary)],
@@ -118,7 +134,7 @@ public sealed class MachineStatus(ClusterMachines machines)
             [
                 .. answers.Select(answer => answer.Problem).OfType<string>(),
                 .. missing,
-                .. EncryptionKeyStatus.Problems(keys).Concat(SharedKeys.Problems(shared)).Select(problem => problem.Sentence),
+                .. EncryptionKeyStatus.Problems(keys).Select(problem => problem.Sentence),
                 .. seen,
             ],
         };
@@ -134,12 +150,10 @@ public sealed class MachineStatus(ClusterMachines machines)
         if (given.Count == 0)
             throw HostAnswer.Failure("no control plane can tell", views);
         EncryptionKeyStatus[] keys = [.. given.SelectMany(view => view.EncryptionKeys)];
-        SharedKeys[] shared = [.. given.SelectMany(view => view.Keys)];
         given[0] = given[0] with
         {
-            Keys = shared,
             EncryptionKeys = keys,
-            Findings = [.. given[0].Findings, .. EncryptionKeyStatus.Problems(keys).Concat(SharedKeys.Problems(shared)).Select(Finding.Of)],
+            Findings = [.. given[0].Findings, .. EncryptionKeyStatus.Problems(keys).Select(Finding.Of)],
         };
         if (given.Count == views.Count && others.All(other => other.Failure is null))
             given = given.ConvertAll(view => view with { Findings = [.. view.Findings.Select(WithAllHostsAsked)] });

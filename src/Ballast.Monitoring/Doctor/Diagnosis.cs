@@ -54,9 +54,6 @@ public sealed record Diagnosis(string Server, string? Version, FailureBudget? Bu
     /// <summary>As in the status: machines have to compare them.</summary>
     public IReadOnlyList<EncryptionKeyStatus> EncryptionKeys { get; init; } = [];
 
-    /// <summary>Of each control plane whose files could be read.</summary>
-    public IReadOnlyList<SharedKeys> Keys { get; init; } = [];
-
     /// <summary>Examines any Kubernetes cluster through its API. Only reads.</summary>
     /// <exception cref="ClusterException">The kubeconfig is unusable.</exception>
     public static async Task<Diagnosis> OfAsync(string kubeconfig, TimeProvider time, CancellationToken cancel) =>
@@ -87,7 +84,6 @@ public sealed record Diagnosis(string Server, string? Version, FailureBudget? Bu
             [.. All.SelectMany(check => Run(check, cluster, problems[check.Name])).OrderByDescending(f => f.Severity)]
         )
         {
-            Keys = cluster.Status.OrNull?.Keys ?? [],
             EncryptionKeys = cluster.Status.OrNull?.EncryptionKeys ?? [],
         };
     }

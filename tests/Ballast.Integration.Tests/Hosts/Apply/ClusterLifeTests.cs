@@ -80,6 +80,25 @@ public sealed class ClusterLifeTests
     [Fact]
     public async Task A_restore_keeps_the_version_of_Kubernetes_and_the_pods_of_a_worker_that_survived()
     {
+        const string LocalDatabase = """
+            apiVersion: v1
+            kind: PersistentVolumeClaim
+            metadata: {name: data}
+            spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+            ---
+            apiVersion: apps/v1
+            kind: StatefulSet
+            metadata: {name: db}
+            spec:
+              selector: {matchLabels: {app: db}}
+              template:
+                metadata: {labels: {app: db}}
+                spec:
+                  nodeSelector: {node-role.kubernetes.io/control-plane: ""}
+                  tolerations: [{key: node-role.kubernetes.io/control-plane}]
+                  containers: [{name: db, image: db, imagePullPolicy: Never}]
+                  volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]
+            """;
         const string Container = "get pod web -o 'jsonpath={.status.containerStatuses[0].containerID} {.status.phase}'";
         await using var laptop = await SshDatacenter.CreateAsync();
         var machines = await laptop.MachinesAsync("cp1 w1");
@@ -91,6 +110,8 @@ public sealed class ClusterLifeTests
         await laptop.KubectlAsync($"run web --image {ContainerCluster.Image} --command -- sleep 31536000");
         await laptop.KubectlAsync("wait pod/web --for condition=Ready --timeout 2m");
         var before = (await laptop.KubectlAsync(Container), await worker.MustAsync("pgrep -xf 'sleep 31536000'"));
+        await laptop.KubectlAsync("create -f -", LocalDatabase);
+        await laptop.KubectlAsync("wait pvc/data --for jsonpath={.status.phase}=Bound --timeout 2m");
         var moment = await UndoAMistakeAsync(laptop);
         // The change log has it within 20 s.
         await laptop.MustAsync(
@@ -101,7 +122,12 @@ public sealed class ClusterLifeTests
         var successor = (await laptop.MachinesAsync("cp2"))[0];
         await laptop.DescribeAsync([successor, worker]);
 
-        await laptop.ApplyAsync($"--restore-from backups --backup-key backup.key --to {moment}");
+        var restored = await laptop.BallastAsync($"apply --restore-from backups --backup-key backup.key --to {moment}");
+
+        Assert.Matches(@"cannot start: default/data on cp1\.", restored);
+        await laptop.KubectlAsync("delete -f - --timeout 1m", LocalDatabase);
+        await laptop.KubectlAsync("create -f -", LocalDatabase);
+        await laptop.KubectlAsync("wait pvc/data --for jsonpath={.status.phase}=Bound --timeout 2m");
 
         Assert.Equal("configmap/kept\nconfigmap/kube-root-ca.crt", await laptop.KubectlAsync("get configmaps -o name"));
         Assert.Equal("cp2 w1", await laptop.NodesAsync());

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts.Platforms;
 
@@ -44,51 +45,12 @@ public sealed class VirtualMachineTests
     }
 
     [Fact]
-    public async Task A_control_plane_from_before_a_rotation_serves_nobody_until_apply_mends_it()
-    {
-        await using var laptop = await SshDatacenter.CreateAsync();
-        var machines = await laptop.MachinesAsync("cp1 cp2 cp3");
-        var first = machines[0];
-        await laptop.DescribeAsync(machines, $"virtualAddress: {Laptop.VirtualAddress}\nbackups: {{enabled: false}}");
-        await laptop.ApplyAsync();
-        await first.MustAsync(
-            "pkill -STOP -x etcd; tar -cf /srv/disk.tar /etc/kubernetes /var/lib/etcd /var/lib/kubelet/pki; pkill -CONT -x etcd"
-        );
+    public Task A_control_plane_with_an_old_key_serves_nobody_until_apply_mends_it() =>
+        RevertAcrossAsync("keys rotate service-accounts --force", readyz: "service-account-key failed");
 
-        await laptop.BallastAsync("keys rotate service-accounts --force --yes");
-        await RevertAsync();
-        await TestCluster.EventuallyAsync(
-            async () =>
-                (await laptop.RunAsync($"curl -sk -m 5 https://{first.Address}:6443/readyz")).Output.Contains(
-                    "[-]service-account-key",
-                    StringComparison.Ordinal
-                ),
-            Laptop.Timeout,
-            "it is not ready"
-        );
-        var token = await laptop.KubectlAsync("create token default");
-        await laptop.MustAsync(
-            $"for i in $(seq 30); do curl -fsk -H 'Authorization: Bearer {token}' https://{Laptop.VirtualAddress}:6443/api; done"
-        );
-        Assert.DoesNotContain(first.Address, await laptop.KubectlAsync("get endpointslice kubernetes"), StringComparison.Ordinal);
-        await MendAsync();
-
-        await laptop.BallastAsync("certs rotate-ca --yes");
-        await RevertAsync();
-        await MendAsync();
-        laptop.Site.HasPassed = true;
-
-        Task RevertAsync() =>
-            first.MustAsync(
-                "systemctl stop ballast-host; rm -r /etc/kubernetes /var/lib/etcd; tar -xf /srv/disk.tar -C /; systemctl start ballast-containerd kubelet"
-            );
-
-        async Task MendAsync()
-        {
-            Assert.Matches("cp1 has keys from before a rotation", await laptop.BallastAsync("status", code: 3));
-            Assert.Equal("UpdateKeys cp1", await laptop.ApplyAsync());
-        }
-    }
+    [Fact]
+    public Task A_control_plane_with_old_CAs_serves_nobody_until_apply_mends_it() =>
+        RevertAcrossAsync("certs rotate-ca", readyz: "(?i)fail");
 
     [Fact]
     public async Task Two_histories_of_etcd_are_named_and_the_reverted_host_can_join_again()
@@ -114,8 +76,7 @@ public sealed class VirtualMachineTests
 
         const string Sides = @"two histories.*cp1 at revision \d+; cp2, cp3 at revision";
         await TestCluster.EventuallyAsync(
-            async () =>
-                System.Text.RegularExpressions.Regex.IsMatch((await laptop.RunAsync("ballast status -f cluster.yaml")).Output, Sides),
+            async () => Regex.IsMatch((await laptop.RunAsync("ballast status -f cluster.yaml")).Output, Sides),
             Laptop.Timeout,
             "status names both sides"
         );
@@ -135,6 +96,34 @@ public sealed class VirtualMachineTests
         await laptop.WipeAsync(first);
         await laptop.ApplyAsync();
         await laptop.KubectlAsync("get configmap since");
+        laptop.Site.HasPassed = true;
+    }
+
+    private static async Task RevertAcrossAsync(string rotation, string readyz)
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 cp2 witness3");
+        var first = machines[0];
+        await laptop.DescribeAsync(machines, $"virtualAddress: {Laptop.VirtualAddress}\nbackups: {{enabled: false}}");
+        await laptop.ApplyAsync();
+        await first.MustAsync("pkill -STOP -x etcd; tar -cf /srv/disk.tar /etc/kubernetes /var/lib/etcd; pkill -CONT -x etcd");
+        await laptop.BallastAsync($"{rotation} --yes");
+        await laptop.BallastAsync("kubeconfig");
+
+        await first.MustAsync("systemctl stop ballast-host; rm -r /etc/kubernetes /var/lib/etcd; tar -xf /srv/disk.tar -C /");
+        await first.RebootAsync();
+
+        await TestCluster.EventuallyAsync(
+            async () => Regex.IsMatch((await laptop.RunAsync($"curl -sk -m 9 https://{first.Address}:6443/readyz")).Output, readyz),
+            Laptop.Timeout,
+            "it is not ready"
+        );
+        var bearer = $"'Authorization: Bearer {await laptop.KubectlAsync("create token default")}'";
+        await laptop.MustAsync($"for i in $(seq 30); do curl -fsk -H {bearer} https://{Laptop.VirtualAddress}:6443/api; done");
+        Assert.DoesNotContain(first.Address, await laptop.KubectlAsync("get endpointslice kubernetes"), StringComparison.Ordinal);
+        Assert.Matches("cp1 has keys from before a rotation", await laptop.BallastAsync("status", code: 3));
+        Assert.Matches("cp1 has keys from before a rotation", await laptop.BallastAsync("doctor", code: 3));
+        Assert.Equal("UpdateKeys cp1", await laptop.ApplyAsync());
         laptop.Site.HasPassed = true;
     }
 
