@@ -54,7 +54,7 @@ public sealed class HostMove(Host host, ISteps steps, TimeProvider time)
             if (await new CloneCheck(new(host.Name, former, _paths)).MayRunAsync(cancel))
                 return AddressChange.IsOfThisMachine(former)
                     ? $"it still runs at {former}; drain it, and run on it: systemctl stop {SystemdShutdown.Unit}"
-                    : $"{former} still answers, so this may be a clone: switch the original off, and copy it again";
+                    : $"{former} still answers, perhaps as this host: switch that machine off, and if this is its clone, copy it again";
         }
         if (HasMember && CloneCheck.VerdictOn(_paths) is { } verdict)
             return $"{verdict} since, so its etcd lacks the later writes: copy the original again while that is off";
@@ -135,7 +135,7 @@ public sealed class HostMove(Host host, ISteps steps, TimeProvider time)
         if (HasMember)
             await new MemberMove(host, addresses, time).UpdatePeerUrlsAsync(cancel);
         foreach (var certificate in Certificates)
-            await certificate.EnsureAsync([], Former, cancel);
+            await certificate.EnsureAsync([], Former.Where(former => !addresses.IsEndpoint(former)), cancel);
         // Last, because until now a kubelet that a reboot starts cannot listen, and so starts nothing.
         Rewrite(SystemdUnit.FileOf("kubelet"), WithOwnAddress);
         Rewrite(_paths.KubeletConfig, WithOwnAddress);

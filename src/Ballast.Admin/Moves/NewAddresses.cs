@@ -16,6 +16,8 @@ public sealed partial record NewAddresses(
     /// <summary>The file's endpoint, as HOST:PORT; null while the cluster answers.</summary>
     public string? Endpoint { get; init; }
 
+    internal bool IsEndpoint(string address) => Endpoint is not null && new Uri($"https://{Endpoint}").DnsSafeHost == address;
+
     internal string Of(string address) => Moved.GetValueOrDefault(address, address);
 
     /// <summary>Only where a manifest or kubeconfig leads to one of them. The issuer of tokens may look the same, and is a name.</summary>

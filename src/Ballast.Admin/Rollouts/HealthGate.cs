@@ -20,18 +20,21 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
     /// <exception cref="ClusterException">One still fails after its timeout. The message names its objects.</exception>
     public async Task<string> WaitAsync(CancellationToken cancel)
     {
-        var begun = time.GetTimestamp();
-        var failedAt = checks.Select(_ => begun).ToArray();
-        for (; ; await Task.Delay(PollEvery, time, cancel))
+        var (waited, stableFor) = (new TimeSpan[checks.Count], new TimeSpan[checks.Count]);
+        for (var last = time.GetTimestamp(); ; await Task.Delay(PollEvery, time, cancel))
         {
             var failures = await Task.WhenAll(checks.Select(check => FailureAsync(check, cancel)));
-            var (now, isOpen) = (time.GetTimestamp(), true);
+            (var round, last) = (time.GetElapsedTime(last), time.GetTimestamp());
+            var isOpen = true;
             foreach (var (i, check) in checks.Index())
             {
-                if (failures[i] is not null && time.GetElapsedTime(begun) >= check.Timeout)
-                    throw Failed(check, failures[i]!);
-                failedAt[i] = failures[i] is null ? failedAt[i] : now;
-                isOpen &= failures[i] is null && time.GetElapsedTime(failedAt[i], now) >= check.StableFor;
+                stableFor[i] = failures[i] is null ? stableFor[i] + round : TimeSpan.Zero;
+                if (failures[i] is null && stableFor[i] >= check.StableFor)
+                    continue;
+                // The time that it waits for another check is not its own.
+                (isOpen, waited[i]) = (false, waited[i] + round);
+                if (failures[i] is { } failure && waited[i] >= check.Timeout)
+                    throw Failed(check, failure);
             }
             if (isOpen)
                 return "";

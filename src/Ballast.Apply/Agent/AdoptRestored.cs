@@ -66,8 +66,7 @@ internal sealed record AdoptRestored(ClusterDocuments Cluster, IReadOnlyList<str
         if (NodeData.ClaimsWithoutMachine(survivors, volumes).ToList() is [_, ..] claims)
             steps.Warn(
                 $"the data of these claims was on the old machines, so their pods cannot start: {string.Join(", ", claims)}. "
-                    + "Delete each claim and its workload, and then restore both from your backup of the volumes; "
-                    + "docs/production/storage.md has the steps"
+                    + "docs/production/storage.md has the steps to bring it back from the old disk, or from your backup of the volumes"
             );
     }
 

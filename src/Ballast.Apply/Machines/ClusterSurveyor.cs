@@ -19,7 +19,7 @@ internal sealed class ClusterSurveyor(DescribeCluster request)
             if (host is not { Role: ClusterFileRole.ControlPlane, Facts: { IsFinished: true, Setup.Role: ClusterFileRole.ControlPlane } })
                 continue;
             // Its kubeconfigs lead to its old address, where its original may answer.
-            if (host.Facts.Setup.Address != host.Address)
+            if (host.Facts.HasAddress && host.Facts.Setup.Address != host.Address)
             {
                 errors.Add($"{host.Name}: it has joined at {host.Facts.Setup.Address}");
                 continue;

@@ -48,9 +48,7 @@ internal sealed class HistoryGuard(BackendPool pool, TimeProvider time)
 
     private void Judge(Backend server, StoreRevision store, long askedAt)
     {
-        // A reverted server writes on, and in time overtakes others that have no quorum.
-        var isAlone = server.IsReverted && !_known.Any(other => other != server && other.Health.State == BackendState.Ready);
-        server.IsReverted = isAlone || IsBehind(store.Revision, askedAt);
+        server.IsReverted = IsBehind(store.Revision, askedAt) || (server.IsReverted && !IsVouchedFor(server));
         // A restore, or a revert of the whole cluster.
         if (store.Cluster != _cluster || 2 * _known.Count(known => known.IsReverted) > _known.Length)
             BeginAnew(store.Cluster);
@@ -63,6 +61,11 @@ internal sealed class HistoryGuard(BackendPool pool, TimeProvider time)
         if (store.Revision > _latest.Revision && (_latest == default || IsBefore(_latest.At, askedAt)))
             (_settled, _latest) = (_latest, (store.Revision, time.GetTimestamp()));
     }
+
+    /// <summary>A reverted server writes on, and in time overtakes others that have no quorum, or have not been asked for long.</summary>
+    private bool IsVouchedFor(Backend server) =>
+        _known.Any(other => other != server && other.Health.State == BackendState.Ready)
+        && (server.Listed || time.GetElapsedTime(_latest.At) < 3 * Margin);
 
     private void BeginAnew(ulong cluster)
     {

@@ -40,6 +40,12 @@ public sealed class PlannerTests
                 "skip database/new: it did not exist then, but it is state",
             ]
         ),
+        ["an operator's ConfigMaps are state too, and its Secrets are not"] = new(
+            [Definition, Written("db/ceph", 1), Written("cm/monitors owner=db/ceph", 1), Written("secret/key owner=db/ceph", 1)],
+            [Definition, Written("db/ceph", 1), Written("cm/monitors owner=db/ceph", 2), Written("secret/key owner=db/ceph", 2)],
+            "ns/shop",
+            ["revert secret/key", "skip configmap/monitors: it is state"]
+        ),
         ["an operator's state is reverted if it is named"] = new(
             [Definition, Written("db/stale", 1)],
             [Definition, Written("db/stale", 2)],

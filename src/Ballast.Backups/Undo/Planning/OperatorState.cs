@@ -27,9 +27,11 @@ internal sealed class OperatorState(ClusterState live, ObjectSelection selection
     /// <summary>The plan's note on an object of the past or the present; null if it may be changed.</summary>
     public string? WhyLeft(ApiObject item)
     {
-        if (selection.Names.Any(name => item.Resource.IsCalled(name) && (name.Name ?? item.Id.Name) == item.Id.Name))
+        if (selection.Names.Any(name => item.Resource.IsCalled(name) && name.Name == item.Id.Name))
             return null;
-        var isState = live.FindLasting(item.Id) is { } present ? OperatorOf(present) is not null : HasSurvivingOwner(item);
+        var isState = live.FindLasting(item.Id) is { } present
+            ? OperatorOf(present) is not null
+            : item.Kind != "ConfigMap" && HasSurvivingOwner(item);
         return isState && OperatorOf(item) is { } manager ? $"it is state that {manager} keeps, and changes only if you name it" : null;
     }
 
@@ -44,12 +46,16 @@ internal sealed class OperatorState(ClusterState live, ObjectSelection selection
     /// <summary>The operator that has created it, or that alone writes it. A user's later edit does not make it the user's.</summary>
     private string? OperatorOf(ApiObject item)
     {
+        // Rook has the addresses of Ceph's monitors in these.
+        var group = item.Kind is "ConfigMap" or Kinds.Deployment
+            ? item.Owners.FirstOrDefault()?.ApiVersion.Split('/')[0] ?? ""
+            : GroupOf(item);
         var writers = EntriesOf(item)
             .Where(entry => entry["fieldsV1"] is JsonObject fields && fields.Any(field => field.Key is not ("f:metadata" or "f:status")))
             .ToList();
         var creators = writers.FindAll(entry => entry["fieldsV1"]!["f:spec"]?["."] is not null);
         var managers = (creators is [] ? writers : creators).ConvertAll(entry => entry.StringAt("manager") ?? "");
-        return managers.TrueForAll(manager => _operators.Contains((GroupOf(item), manager))) ? managers.FirstOrDefault() : null;
+        return managers.TrueForAll(manager => _operators.Contains((group, manager))) ? managers.FirstOrDefault() : null;
     }
 
     /// <summary>Then the operator has deleted it on purpose, as a replica that it has rebuilt.</summary>

@@ -1,3 +1,5 @@
+using Ballast.Admin.Configuration;
+using Ballast.ComponentBase.Flags;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts.Platforms;
 
@@ -35,9 +37,11 @@ public sealed class PatchCasesTests
         _machine = (await laptop.MachinesAsync("cp1"))[0];
         await laptop.DescribeAsync([_machine], "backups: {enabled: false}");
         await laptop.ApplyAsync();
+        await WaitsForStorageAsync();
         await OutlivesTheLaptopAsync();
         await FindsReplacedCodeAsync();
         await FindsHiddenUpdatesAsync();
+
         await IsToldOfAnInhibitorAsync();
         laptop.Site.HasPassed = true;
     }
@@ -102,6 +106,20 @@ public sealed class PatchCasesTests
         await _machine.SwitchOnAsync();
         await patch;
         Assert.Contains("Nothing to change.", await PatchAsync(), StringComparison.Ordinal);
+    }
+
+    private async Task WaitsForStorageAsync()
+    {
+        const string Check = "healthChecks: [{apiVersion: v1, kind: Node, condition: has(metadata.labels.healed), timeout: 1s}]";
+        const string Flag =
+            "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\nscheduler: {extraArgs: [{name: v, value: '3'}]}";
+        await _laptop.DescribeAsync([_machine], $"backups: {{enabled: false}}\n{Check}\n{Flag}");
+        Assert.Matches("does not hold for Node cp1", await _laptop.BallastAsync("reboot --yes", code: 1));
+        await _laptop.BallastAsync("reboot --abort");
+        Assert.Matches("does not hold for Node cp1", await _laptop.BallastAsync("apply", code: 1));
+
+        await _laptop.KubectlAsync("label node cp1 healed=yes");
+        Assert.Equal("UpgradeControlPlane cp1", await _laptop.ApplyAsync("--drain-timeout 1m"));
     }
 
     private async Task<string> PatchAsync(string flags = "--dry-run", int code = 0)

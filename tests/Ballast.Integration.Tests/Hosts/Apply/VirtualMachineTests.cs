@@ -50,7 +50,7 @@ public sealed class VirtualMachineTests
 
     [Fact]
     public Task A_control_plane_with_old_CAs_serves_nobody_until_apply_mends_it() =>
-        RevertAcrossAsync("certs rotate-ca", readyz: "(?i)fail");
+        RevertAcrossAsync("certs rotate-ca", readyz: "etcd failed|Operation timed out");
 
     [Fact]
     public async Task Two_histories_of_etcd_are_named_and_the_reverted_host_can_join_again()
@@ -114,7 +114,7 @@ public sealed class VirtualMachineTests
         await first.RebootAsync();
 
         await TestCluster.EventuallyAsync(
-            async () => Regex.IsMatch((await laptop.RunAsync($"curl -sk -m 9 https://{first.Address}:6443/readyz")).Output, readyz),
+            async () => Regex.IsMatch((await laptop.RunAsync($"curl -sSk -m 9 https://{first.Address}:6443/readyz 2>&1")).Output, readyz),
             Laptop.Timeout,
             "it is not ready"
         );
