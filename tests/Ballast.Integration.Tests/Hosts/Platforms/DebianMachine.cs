@@ -105,6 +105,8 @@ internal sealed class DebianMachine(string name, string root, RoutedNetwork netw
         );
     }
 
+    public bool IsOn => _nspawn is { HasExited: false };
+
     /// <summary>It has shut itself down, for a reboot too, which only a test can complete.</summary>
     public bool HasHalted => _nspawn is { HasExited: true };
 
