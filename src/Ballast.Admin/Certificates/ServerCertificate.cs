@@ -1,5 +1,4 @@
 using System.Net;
-using Ballast.Admin.Certificates;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
 using Ballast.ComponentBase.Waiting;

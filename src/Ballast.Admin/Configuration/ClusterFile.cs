@@ -1,6 +1,5 @@
 using System.Net;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Status;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Linux;
 

@@ -4,8 +4,6 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.ApiMachinery.Validation;
 using Ballast.Cel;
-using Ballast.Cel.Values;
-using Ballast.Client.Volumes;
 using Ballast.ComponentBase.Configuration;
 
 namespace Ballast.Admin.Configuration;

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Ballast.Etcd;
 
 namespace Ballast.Admin.Moves;
 

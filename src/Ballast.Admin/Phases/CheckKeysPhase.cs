@@ -26,7 +26,8 @@ internal sealed class CheckKeysPhase : IPhase
             : throw new ClusterException($"{context.Paths.Pki("sa.pub")} lacks the key that the cluster signs tokens with")
             {
                 Hint =
-                    $"ballast status -f FILE names a control plane with old keys. If it is this one, {ResetAdvice.For(context.Paths)}, and join again",
+                    "ballast status -f FILE names a control plane with old keys. "
+                    + $"If it is this one, {ResetAdvice.For(context.Paths)}, and join again",
             };
     }
 }

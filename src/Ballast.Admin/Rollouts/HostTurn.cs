@@ -1,6 +1,4 @@
 using System.Text.Json.Nodes;
-using Ballast.ApiMachinery.Objects;
-using Ballast.Cel.Values;
 using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;

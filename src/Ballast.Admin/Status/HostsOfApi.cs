@@ -30,6 +30,11 @@ internal sealed class HostsOfApi : IStatusSource
             throw new ClusterException(verdict) { Hint = ResetAdvice.For(paths) };
         if (!HostIdentity.IsControlPlane(paths))
             throw new ClusterException($"{_host.Name} is not a control plane: only control planes know the whole cluster", 2);
+        if (paths.Root == "/" && !AddressChange.IsOfThisMachine(_host.Address))
+            throw new ClusterException(
+                $"this machine no longer has the address {_host.Address}: give that back, "
+                    + "or write its new one into the cluster file and run ballast apply"
+            );
     }
 
     public string Kubeconfig => _host.Paths.Kubeconfig("admin.conf");

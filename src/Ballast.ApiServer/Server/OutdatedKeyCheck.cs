@@ -1,8 +1,6 @@
 using System.Text.Json.Nodes;
-using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
-using Ballast.Cel.Values;
 using Ballast.ComponentBase.ServiceAccounts;
 
 namespace Ballast.ApiServer.Server;

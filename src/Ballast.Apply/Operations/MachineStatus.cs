@@ -54,7 +54,8 @@ public sealed class MachineStatus(ClusterMachines machines)
         var etcd = await EtcdHostsAsync(cancel);
         var views = await ClusterMachines.OnEachAsync(machines.ControlPlanes, AskAsync, cancel);
         var (diagnosis, keys) = (Merge(views, await own), SharedKeys.Problems(await KeysAsync(views, cancel)));
-        return diagnosis with { Findings = [.. keys.Select(Finding.Of).Concat(diagnosis.Findings).OrderByDescending(f => f.Severity)] };
+        var others = diagnosis.Findings.Where(f => f.Severity != Severity.Ok || keys.All(problem => problem.Check != f.Check));
+        return diagnosis with { Findings = [.. keys.Select(Finding.Of).Concat(others).OrderByDescending(f => f.Severity)] };
 
         async Task<Diagnosis> AskAsync(SshHost host, CancellationToken token)
         {

@@ -16,7 +16,8 @@ internal sealed class KeyPlanner(Survey survey)
             from host in outdated
             where !survey.NewerThan(host).Contains(source)
             let newer = survey.NewerThan(host).First().Name
-            select $"{host.Name} has older keys than {newer}, which cannot describe the cluster: bring {newer} back; if it is left from before a restore, switch it off"
+            select $"{host.Name} has older keys than {newer}, which cannot describe the cluster: bring {newer} back; "
+                + "if it is left from before a restore, switch it off"
         );
         return problems is []
             ? new(

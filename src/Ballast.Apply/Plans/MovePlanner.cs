@@ -121,7 +121,8 @@ internal sealed class MovePlanner(Survey survey)
             .ToList();
         var (away, here) = (members.FindAll(host => host.IsDown), members.Intersect(Servers).Count(host => host.Facts!.Etcd.HasMember));
         if (survey.Cluster is null && here > 0 && here <= away.Count)
-            yield return $"etcd moves only with most of its members: {string.Join("; ", away.Select(host => $"{host.Name}: {host.Error}"))}";
+            yield return "etcd moves only with most of its members: "
+                + string.Join("; ", away.Select(host => $"{host.Name}: {host.Error}"));
     }
 
     /// <summary>A host of etcd knows only etcd's CA.</summary>

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Ballast.Client.Access;
 using Ballast.ComponentBase.ServiceAccounts;
 using k8s.Models;
 

@@ -6,7 +6,6 @@ using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Eviction;
-using Ballast.Kubelet.Pods;
 using k8s;
 
 namespace Ballast.Kubelet.Configuration;

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Ballast.ApiMachinery.Objects;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Pods;

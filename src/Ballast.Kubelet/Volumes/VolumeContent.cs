@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Ballast.Client.Access;
 using Ballast.ComponentBase.ServiceAccounts;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;

@@ -1,6 +1,5 @@
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
-using Ballast.Monitoring.Observations;
 
 namespace Ballast.Apply.Tests.Plans;
 

@@ -2,7 +2,6 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
-using Ballast.Client.Access;
 using Ballast.ComponentBase.ServiceAccounts;
 using Ballast.ControllerManager.ServiceAccountTokens;
 using k8s.Models;

@@ -1,6 +1,5 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
-using Ballast.Client.Access;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.ServiceAccounts;
 

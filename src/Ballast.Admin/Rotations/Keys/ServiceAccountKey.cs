@@ -6,7 +6,6 @@ using Ballast.Admin.Pki;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Status;
 using Ballast.Client;
-using Ballast.Client.Access;
 using Ballast.ComponentBase.ServiceAccounts;
 using Ballast.ComponentBase.Waiting;
 

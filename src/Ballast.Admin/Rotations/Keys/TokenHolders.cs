@@ -1,7 +1,6 @@
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Status;
 using Ballast.Client;
-using Ballast.Client.Access;
 using Ballast.ComponentBase.ServiceAccounts;
 using k8s.Autorest;
 using k8s.Models;

@@ -1,6 +1,5 @@
 using Ballast.Admin;
 using Ballast.Admin.Rollouts;
-using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
 using Ballast.ComponentBase.Waiting;

@@ -1,6 +1,4 @@
 using Ballast.Integration.Tests.Hosts.Platforms;
-using Ballast.Laboratory.Clusters;
-using Ballast.Monitoring.Observations;
 
 namespace Ballast.Integration.Tests.Hosts.Apply;
 

@@ -1,5 +1,3 @@
-using Ballast.Admin.Configuration;
-using Ballast.ComponentBase.Flags;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts.Platforms;
 
