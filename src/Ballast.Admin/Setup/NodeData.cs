@@ -19,7 +19,7 @@ public static class NodeData
     /// <summary>The claims whose volume is on the disk of a machine that is not among these: <c>shop/data-db-0 on w1</c>.</summary>
     public static IEnumerable<string> ClaimsWithoutMachine(IReadOnlyList<V1Node> left, IEnumerable<V1PersistentVolume> volumes) =>
         from volume in volumes
-        where volume is { Spec: { Local: not null, ClaimRef: not null }, Status.Phase: "Bound" }
+        where volume.Spec is { Local: not null, ClaimRef: not null } && volume.Status?.Phase == "Bound"
         let terms = volume.Spec.NodeAffinity?.Required?.NodeSelectorTerms ?? []
         where
             !left.Any(node => terms.Any(term => NodeSelector.Matches(term, node.Name(), node.Labels() ?? new Dictionary<string, string>())))
