@@ -78,12 +78,12 @@ public sealed class HostMove(Host host, ISteps steps, TimeProvider time)
         else if (!IsWorker && addresses.Endpoint is null)
         {
             // This host serves. If its API server has to follow, the next plan rolls that out.
-            Rewrite(_paths.Manifest(BackupSettings.Component), addresses.In);
+            AddressChange.Rewrite(_paths.Manifest(BackupSettings.Component), addresses.In);
             return;
         }
         // A worker reaches the others only through its load balancer, and may itself have got one of their old addresses.
         foreach (var file in IsWorker ? [] : FilesWithAddresses().Where(file => IsDue || file != _paths.Manifest("etcd")))
-            Rewrite(file, addresses.In);
+            AddressChange.Rewrite(file, addresses.In);
         if (_paths.IsWitness && addresses.Endpoint is { } endpoint)
             FollowEndpoint(endpoint);
         KnownServers.Replace(_paths, addresses.ApiServers);
@@ -125,7 +125,7 @@ public sealed class HostMove(Host host, ISteps steps, TimeProvider time)
         foreach (var certificate in Certificates)
             await certificate.EnsureAsync([_address, .. certificate.CanBeIssued ? Former : []], [], cancel);
         foreach (var file in FilesWithAddresses().Append(_paths.KubeletFlags))
-            Rewrite(file, WithOwnAddress);
+            AddressChange.Rewrite(file, WithOwnAddress);
     }
 
     private async Task StartAsync(NewAddresses addresses, CancellationToken cancel)
@@ -137,8 +137,8 @@ public sealed class HostMove(Host host, ISteps steps, TimeProvider time)
         foreach (var certificate in Certificates)
             await certificate.EnsureAsync([], Former.Where(former => !addresses.IsEndpoint(former)), cancel);
         // Last, because until now a kubelet that a reboot starts cannot listen, and so starts nothing.
-        Rewrite(SystemdUnit.FileOf("kubelet"), WithOwnAddress);
-        Rewrite(_paths.KubeletConfig, WithOwnAddress);
+        AddressChange.Rewrite(SystemdUnit.FileOf("kubelet"), WithOwnAddress);
+        AddressChange.Rewrite(_paths.KubeletConfig, WithOwnAddress);
         CloneCheck.Forget(_paths);
         SystemdUnit.StartAll();
         (journal with { StartedAt = _address }).KeepOn(_paths);
@@ -180,10 +180,4 @@ public sealed class HostMove(Host host, ISteps steps, TimeProvider time)
 
     private string WithOwnAddress(string text) =>
         Former.Aggregate(text, (changed, former) => AddressChange.Replace(changed, IPAddress.Parse(former), host.Address));
-
-    private static void Rewrite(string file, Func<string, string> change)
-    {
-        if (File.Exists(file) && File.ReadAllText(file) is var text && change(text) is var changed && changed != text)
-            AtomicFile.Write(file, changed, File.GetUnixFileMode(file));
-    }
 }

@@ -96,11 +96,14 @@ public sealed class AddressChange(Host host, ISteps steps, TimeProvider time)
     private static IEnumerable<UnicastIPAddressInformation> OfThisMachine() =>
         NetworkInterface.GetAllNetworkInterfaces().SelectMany(i => i.GetIPProperties().UnicastAddresses);
 
-    private void Rewrite(string file, IPAddress address)
+    /// <summary>Keeps the file's mode. One that is missing or would not change is left alone.</summary>
+    internal static void Rewrite(string file, Func<string, string> change)
     {
-        if (File.Exists(file))
-            AtomicFile.Write(file, Replace(File.ReadAllText(file), host.Address, address), File.GetUnixFileMode(file));
+        if (File.Exists(file) && File.ReadAllText(file) is var text && change(text) is var changed && changed != text)
+            AtomicFile.Write(file, changed, File.GetUnixFileMode(file));
     }
+
+    private void Rewrite(string file, IPAddress address) => Rewrite(file, text => Replace(text, host.Address, address));
 
     private void RefuseControlPlane()
     {
