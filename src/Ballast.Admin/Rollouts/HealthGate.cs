@@ -5,6 +5,7 @@ using Ballast.Client;
 using Ballast.Client.Discovery;
 using Ballast.ComponentBase.Flags;
 using k8s.Autorest;
+using k8s.Models;
 
 namespace Ballast.Admin.Rollouts;
 
@@ -33,19 +34,47 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
                     continue;
                 // The time that it waits for another check is not its own.
                 (isOpen, waited[i]) = (false, waited[i] + round);
-                if (failures[i] is { } failure && waited[i] >= check.Timeout)
-                    throw Failed(check, failure);
+                if (failures[i] is not { } failure)
+                    continue;
+                if (waited[i] >= check.Timeout)
+                    throw Failed(
+                        $"after {GoDuration.Format(check.Timeout)}",
+                        failure,
+                        "wait until that is healthy, or change healthChecks in the cluster's file"
+                    );
+                // The wait would keep the locks that its repair needs.
+                if (await FindDeadNodeAsync(cancel) is { } dead)
+                    throw Failed($"while {dead} is down", failure, $"repair or remove {dead}; to wait without it: kubectl cordon {dead}");
             }
             if (isOpen)
                 return "";
         }
     }
 
-    private static ClusterException Failed(ObjectCheck check, string failure) =>
-        new($"a health check still fails after {GoDuration.Format(check.Timeout)}, so no further node is drained: {failure}")
+    private static ClusterException Failed(string when, string failure, string hint) =>
+        new($"a health check still fails {when}, so no further node is drained: {failure}") { Hint = hint };
+
+    private static bool IsSilence(Exception e, CancellationToken cancel) =>
+        e is HttpOperationException or HttpRequestException or IOException or TimeoutException or OperationCanceledException
+        && !cancel.IsCancellationRequested;
+
+    /// <summary>One that is cordoned is away on purpose.</summary>
+    private async Task<string?> FindDeadNodeAsync(CancellationToken cancel)
+    {
+        try
         {
-            Hint = "wait until that is healthy, or change healthChecks in the cluster's file",
-        };
+            var nodes = await api.Resources<V1Node>().ListAsync(ListScope.All, cancel);
+            return nodes
+                .Items.FirstOrDefault(node =>
+                    node.Spec?.Unschedulable != true && node.Status?.Conditions?.Any(c => c is { Type: "Ready", Status: "Unknown" }) == true
+                )
+                ?.Name();
+        }
+        catch (Exception silent) when (IsSilence(silent, cancel))
+        {
+            return null; // The next round asks again.
+        }
+    }
 
     /// <summary>No object is a failure too: a misspelled check must not pass.</summary>
     private async Task<string?> FailureAsync(ObjectCheck check, CancellationToken cancel)
@@ -66,10 +95,7 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
                 : failing is [] ? null
                 : $"\"{check.Condition.Trim()}\" does not hold for {check.Kind} {string.Join(", ", failing.Take(MostNames))}{more}";
         }
-        catch (Exception silent)
-            when (silent is HttpOperationException or HttpRequestException or IOException or TimeoutException or OperationCanceledException
-                && !cancel.IsCancellationRequested
-            )
+        catch (Exception silent) when (IsSilence(silent, cancel))
         {
             return $"{check.Kind} cannot be listed: {silent.ApiMessage}";
         }

@@ -11,10 +11,8 @@ namespace Ballast.Admin.Rollouts;
 /// </summary>
 public sealed class HostTurn(ApiClient api, string node, TurnOptions options, ISteps steps, TimeProvider time)
 {
-    /// <summary>With it, the node hands the addresses of the pool to another. Clouds and MetalLB read it too.</summary>
-    private const string Excluded = AssignedAddresses.ExcludeLabel;
-
     private static readonly TimeSpan PollEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UntilUncordoned = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan UntilDetached = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan UntilReplicasAreReady = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan SinceLastDrain = TimeSpan.FromMinutes(10);
@@ -30,13 +28,11 @@ public sealed class HostTurn(ApiClient api, string node, TurnOptions options, IS
     /// <summary>When the run began, if that is known. A pod that was not ready before is not waited for.</summary>
     public DateTime Since { get; init; } = (time.GetUtcNow() - SinceLastDrain).UtcDateTime;
 
-    private string Ours => IsReboot ? "ballast-maintenance" : "ballast-upgrade";
-
-    private string Cordoned => IsReboot ? "maintenance.ballast.dev/cordoned" : NodeDrain.CordonedAnnotation;
+    private NodeCordon Cordon => new(api, node, IsReboot ? "maintenance" : "upgrade");
 
     /// <param name="act">Ends when the host is healthy again.</param>
     /// <param name="isDrained">An interrupted run has come further than the drain.</param>
-    /// <exception cref="ClusterException">A step has failed. The caller decides whether the node may <see cref="ReturnAsync"/>.</exception>
+    /// <exception cref="ClusterException">A step has failed. If that was the act, the node stays cordoned.</exception>
     public async Task RunAsync(Func<Task> act, CancellationToken cancel, bool isDrained = false)
     {
         var isChecked = await CheckAsync(cancel);
@@ -51,9 +47,7 @@ public sealed class HostTurn(ApiClient api, string node, TurnOptions options, IS
     }
 
     /// <summary>Whether an unfinished run has marked the node.</summary>
-    public async Task<bool> IsUnderWayAsync(CancellationToken cancel) =>
-        await _nodes.FindAsync(null, node, cancel) is { } found
-        && (found.GetAnnotation(Cordoned) is not null || found.GetLabel(Excluded) == Ours);
+    public Task<bool> IsUnderWayAsync(CancellationToken cancel) => Cordon.IsSetAsync(cancel);
 
     /// <summary>Waits until the applications can do without this node. One that is out already may be what they wait for.</summary>
     /// <returns>False if it is down by itself: no check holds up its repair, or that of the next.</returns>
@@ -72,15 +66,24 @@ public sealed class HostTurn(ApiClient api, string node, TurnOptions options, IS
     /// <exception cref="ClusterException">A pod cannot be evicted in time.</exception>
     public async Task<string> DrainAsync(CancellationToken cancel)
     {
-        if ((await _nodes.GetAsync(null, node, cancel)).GetLabel(Excluded) is null)
-            await LabelAsync(Ours, cancel);
-        var evicted = await new NodeDrain(api, node, time) { Mark = Cordoned, Leaves = Leaves }.RunAsync(options.DrainTimeout, cancel);
-        // The evicted pods' successors wait for their volumes, and only a running node lets go of them. A DaemonSet's may stay.
-        await new Poll(PollEvery, UntilDetached, time).UntilAsync(
-            async () => (await _nodes.GetAsync(null, node, cancel)).Status?.VolumesAttached is null or [],
-            cancel
-        );
-        return evicted;
+        // No run checks a node that it finds cordoned. Without checks, a reboot keeps its place until it goes on or is aborted.
+        var keepsCordon = await IsUnderWayAsync(cancel) || (IsReboot && options.Checks is []);
+        try
+        {
+            await Cordon.SetAsync(cancel);
+            var evicted = await new NodeDrain(api, node, time) { Leaves = Leaves }.RunAsync(options.DrainTimeout, cancel);
+            // The evicted pods' successors wait for their volumes, and only a running node lets go of them. A DaemonSet's may stay.
+            await new Poll(PollEvery, UntilDetached, time).UntilAsync(
+                async () => (await _nodes.GetAsync(null, node, cancel)).Status?.VolumesAttached is null or [],
+                cancel
+            );
+            return evicted;
+        }
+        catch when (!keepsCordon)
+        {
+            await GiveUpAsync();
+            throw;
+        }
     }
 
     /// <summary>A node that has crashed or had no time to report its shutdown is still Ready. A renewed Lease is news.</summary>
@@ -94,11 +97,24 @@ public sealed class HostTurn(ApiClient api, string node, TurnOptions options, IS
 
     public async Task<string> ReturnAsync(CancellationToken cancel)
     {
-        if ((await _nodes.FindAsync(null, node, cancel))?.GetLabel(Excluded) == Ours)
-            await LabelAsync(null, cancel);
-        if (await new NodeDrain(api, node, time) { Mark = Cordoned }.UncordonAsync(cancel) is [_, ..] remark)
-            steps.Warn(remark);
+        if (!await Cordon.LiftAsync(cancel))
+            steps.Warn($"it stays cordoned, as before; to change that: kubectl uncordon {node}");
         return "";
+    }
+
+    /// <summary>Uncordons it after a failure, which another must not hide.</summary>
+    public async Task GiveUpAsync()
+    {
+        using var deadline = new CancellationTokenSource(UntilUncordoned, time);
+        try
+        {
+            await Cordon.LiftAsync(deadline.Token);
+        }
+        catch (Exception silent)
+            when (silent is HttpRequestException or HttpOperationException or IOException or OperationCanceledException)
+        {
+            steps.Warn($"{node} may stay cordoned until you run the same command again: {silent.ApiMessage}");
+        }
     }
 
     private Task AwaitHealthChecksAsync(CancellationToken cancel) =>
@@ -149,12 +165,6 @@ public sealed class HostTurn(ApiClient api, string node, TurnOptions options, IS
         await new Poll(PollEvery, UntilReplicasAreReady, time).UntilAsync(async () => (found = await find()) is null, cancel);
         return found is null ? null : NodeDrain.NameOf(found);
     }
-
-    private Task LabelAsync(string? value, CancellationToken cancel) =>
-        Retry.IdempotentAsync(
-            () => _nodes.MergePatchAsync(null, node, new { metadata = new { labels = new JsonObject { [Excluded] = value } } }, cancel),
-            cancel
-        );
 
     private async Task<V1Pod?> StartingAsync(CancellationToken cancel)
     {

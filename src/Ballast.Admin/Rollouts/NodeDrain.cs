@@ -6,37 +6,23 @@ using k8s.Models;
 namespace Ballast.Admin.Rollouts;
 
 /// <summary>
-/// Drains a node as <c>kubectl drain --ignore-daemonsets</c> does: no new pods, and existing ones evicted as fast as their
-/// PodDisruptionBudgets allow. Pods that no controller would recreate are reported and left alone. The cordon carries a mark, so that a
-/// node that an administrator cordoned stays so, and an interrupted upgrade recognizes its own cordon.
+/// Empties a cordoned node as <c>kubectl drain --ignore-daemonsets</c> does: pods are evicted as fast as their PodDisruptionBudgets allow.
+/// Pods that no controller would recreate are reported and left alone.
 /// </summary>
 public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
 {
-    /// <summary>On a node that an upgrade cordoned.</summary>
-    public const string CordonedAnnotation = "upgrade.ballast.dev/cordoned";
-
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
 
-    private readonly ResourceClient<V1Node> _nodes = api.Resources<V1Node>();
     private readonly ResourceClient<V1Pod> _pods = api.Resources<V1Pod>();
 
     /// <summary>Pods without a controller, as <c>NAMESPACE/NAME</c>, that may stay: the user knows that they will stop.</summary>
     public IReadOnlyList<string> Leaves { get; init; } = [];
 
-    /// <summary>The annotation that marks the cordon. Each kind of run has its own, so that none ends another's.</summary>
-    public string Mark { get; init; } = CordonedAnnotation;
-
-    /// <summary>Whether an unfinished run cordoned the node.</summary>
-    public async Task<bool> IsUnderWayAsync(CancellationToken cancel) =>
-        (await _nodes.FindAsync(null, node, cancel))?.Metadata.Annotations?.ContainsKey(Mark) == true;
-
     /// <param name="timeout">How long all evictions may take.</param>
-    /// <param name="cancel">Cancels the operation; the node stays cordoned.</param>
     /// <returns>A few words on what was evicted.</returns>
     /// <exception cref="ClusterException">A pod must not be evicted, or was not gone in time; names it.</exception>
     public async Task<string> RunAsync(TimeSpan timeout, CancellationToken cancel)
     {
-        await CordonAsync(cancel);
         var evicted = await EvictableAsync(cancel);
         var poll = new Poll(PollEvery, timeout, time);
         for (
@@ -58,7 +44,7 @@ public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
                         + (refusals.Count > 0 ? string.Join("; ", refusals) : $"{string.Join(", ", left.Select(NameOf))} did not stop")
                 )
                 {
-                    Hint = $"see what is blocking it: kubectl get pods,poddisruptionbudgets -A; then run the command again",
+                    Hint = "see what is blocking it: kubectl get pods,poddisruptionbudgets -A",
                 };
             }
         }
@@ -68,40 +54,6 @@ public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
             1 => "1 pod evicted",
             var count => $"{count} pods evicted",
         };
-    }
-
-    /// <summary>Uncordons the node; a node that was cordoned before the upgrade stays as it was.</summary>
-    public async Task<string> UncordonAsync(CancellationToken cancel)
-    {
-        if (await IsUnderWayAsync(cancel))
-            await Retry.IdempotentAsync(
-                () =>
-                    _nodes.MergePatchAsync(
-                        null,
-                        node,
-                        $$$"""{"metadata":{"annotations":{"{{{Mark}}}":null}},"spec":{"unschedulable":null}}""",
-                        cancel
-                    ),
-                cancel
-            );
-        else if ((await _nodes.FindAsync(null, node, cancel))?.Spec?.Unschedulable == true)
-            return $"it stays cordoned, as before; to change that: kubectl uncordon {node}";
-        return "";
-    }
-
-    public async Task CordonAsync(CancellationToken cancel)
-    {
-        if ((await _nodes.GetAsync(null, node, cancel)).Spec?.Unschedulable != true)
-            await Retry.IdempotentAsync(
-                () =>
-                    _nodes.MergePatchAsync(
-                        null,
-                        node,
-                        $$$"""{"metadata":{"annotations":{"{{{Mark}}}":"true"}},"spec":{"unschedulable":true}}""",
-                        cancel
-                    ),
-                cancel
-            );
     }
 
     private async Task<IReadOnlyList<V1Pod>> EvictableAsync(CancellationToken cancel)
@@ -117,9 +69,7 @@ public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
                     + $"would recreate {(orphans.Count == 1 ? "it" : "them")} elsewhere"
             )
             {
-                Hint =
-                    $"move or delete the pods, or force it: kubectl drain {node} --ignore-daemonsets --force; then run the command "
-                    + "again",
+                Hint = $"move or delete the pods, or force it: kubectl drain {node} --ignore-daemonsets --force",
             };
         }
         return there;

@@ -35,7 +35,7 @@ public static class NodeProblems
                 $"node {node.Name()} {Conditions[condition.Type]}",
                 $"{condition.Type}: {Line(condition.Message)}"
             );
-        if (node.GetAnnotation(NodeDrain.CordonedAnnotation) is not null)
+        if (node.GetAnnotation(NodeCordon.UpgradeMark) is not null)
             yield return new(node.Name(), $"the upgrade of {node.Name()} is not finished", "its node is cordoned", "ballast upgrade plan");
     }
 

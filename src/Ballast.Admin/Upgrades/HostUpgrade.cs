@@ -85,13 +85,6 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
             _backup.Keep(target.Running);
     }
 
-    private async Task EndAsync(CancellationToken cancel)
-    {
-        if (_turn is not null)
-            await steps.RunAsync($"Uncordon {Name}", _turn.ReturnAsync, cancel);
-        _backup.Delete();
-    }
-
     private async Task<string> ManifestsAsync(CancellationToken cancel)
     {
         await PrepareAsync(cancel);
@@ -146,8 +139,8 @@ internal sealed class HostUpgrade(HostTarget target, RolloutScope scope, ApiClie
             var state = back.Count == 0 ? $"nothing of {Name} could be put back" : Sentence(back);
             return $"{state}, and it is not well{(_turn is not null ? ", so it stays cordoned" : "")}: {daemon ?? error}";
         }
-        if (await ErrorOfAsync(() => EndAsync(cancel)) is { } refusal)
-            steps.Warn($"{Name} stays cordoned until you run the same command again: {refusal}");
+        await (_turn?.GiveUpAsync() ?? Task.CompletedTask);
+        _backup.Delete();
         return back.Count == 0 ? $"nothing had been changed on {Name}" : $"{Sentence(back)}, and it is healthy again";
 
         async Task DaemonAsync()

@@ -126,7 +126,7 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
             node.IsControlPlane || member is not null ? ClusterFileRole.ControlPlane : ClusterFileRole.Worker,
             new(
                 node.IsReady && address is not null && await ListeningPort.AnswersAsync(address, KubeletPort, cancel),
-                node.GetAnnotation(NodeDrain.CordonedAnnotation) is not null,
+                node.GetAnnotation(NodeCordon.UpgradeMark) is not null,
                 LabelNodes.MetadataOf(node),
                 LabelNodes.ManagedOf(node)
             ),

@@ -16,8 +16,6 @@ namespace Ballast.Apply.Agent;
 /// <summary>A drain that fails or is interrupted leaves no cordon: the user may well decide to keep the host.</summary>
 internal sealed record DrainNode(string Node, TurnOptions Options) : Request<string>
 {
-    private static readonly TimeSpan UncordonTimeout = TimeSpan.FromSeconds(10);
-
     internal override TimeSpan Waits => Options.Longest;
 
     protected override async Task<string> RunAsync(HostAgent agent, CancellationToken cancel)
@@ -25,23 +23,7 @@ internal sealed record DrainNode(string Node, TurnOptions Options) : Request<str
         using var api = agent.Api();
         var node = new HostTurn(api, Node, Options, agent.Steps, agent.Time);
         await node.CheckAsync(cancel);
-        try
-        {
-            return await node.DrainAsync(cancel);
-        }
-        catch
-        {
-            using var deadline = new CancellationTokenSource(UncordonTimeout, agent.Time);
-            try
-            {
-                await node.ReturnAsync(deadline.Token);
-            }
-            catch (Exception silent) when (silent is HttpRequestException or HttpOperationException or OperationCanceledException)
-            {
-                agent.Steps.Warn($"{Node} may stay cordoned; to keep using it: kubectl uncordon {Node}");
-            }
-            throw;
-        }
+        return await node.DrainAsync(cancel);
     }
 }
 

@@ -85,21 +85,10 @@ internal sealed class MaintenanceRun(
             await RequireSpareAsync(work, cancel);
             await MaintenanceRecord.NoteAsync(api, host.Name, new(Reboots: true, IsBegun: true, boot), cancel);
         }
-        var hasActed = isEnded;
-        try
-        {
-            await (host.IsNode ? TurnOf(host.Name).RunAsync(ActAsync, cancel, isDrained: isEnded) : ActAsync());
-        }
-        catch (ClusterException) when (!hasActed && turns.Checks is not [])
-        {
-            // The next run, perhaps days later, would not check a node that it finds cordoned.
-            await TurnOf(host.Name).ReturnAsync(cancel);
-            throw;
-        }
+        await (host.IsNode ? TurnOf(host.Name).RunAsync(ActAsync, cancel, isDrained: isEnded) : ActAsync());
 
         async Task ActAsync()
         {
-            hasActed = true;
             var ended = isEnded ? boot! : await EndBootAsync(work, cancel);
             await progress.RunAsync(host.Name, "Wait until it is back", () => AwaitReturnAsync(host, ended, cancel));
             await ExpectAsync(host, absence: null, cancel);

@@ -55,11 +55,45 @@ public sealed class HostTurnTests
         Assert.Matches("^a health check.*not true or false", await TurnAsync(Check with { Condition = "data.robustness" }));
     }
 
+    [Fact]
+    public async Task A_check_does_not_wait_while_another_node_needs_repair()
+    {
+        var dead = new V1Node
+        {
+            Metadata = new() { Name = "w2" },
+            Status = new() { Conditions = [new() { Type = "Ready", Status = "Unknown" }] },
+        };
+        var patient = Check with { Timeout = TimeSpan.FromSeconds(5) };
+
+        Assert.Matches("^a health check still fails while w2 is down", await TurnAsync(patient, "degraded", arrange: AddAsync));
+        Assert.Equal("acted", await TurnAsync(patient, arrange: AddAsync));
+        dead.Spec = new() { Unschedulable = true };
+        Assert.Matches("^a health check still fails after 5s", await TurnAsync(patient, "degraded", arrange: AddAsync));
+
+        Task AddAsync(ApiClient api) => api.Resources<V1Node>().CreateAsync(dead, Cancel);
+    }
+
+    [Fact]
+    public async Task A_blocked_drain_gives_the_node_back_so_that_the_next_run_checks_again()
+    {
+        var bare = new V1Pod
+        {
+            Metadata = new() { Name = "bare", NamespaceProperty = "default" },
+            Spec = new() { NodeName = "w1" },
+        };
+
+        Assert.Matches(
+            "^default/bare on w1 has no controller",
+            await TurnAsync(Check, arrange: api => api.Resources<V1Pod>().CreateAsync(bare, Cancel))
+        );
+    }
+
     private static async Task<string> TurnAsync(
         ObjectCheck check,
         string before = "healthy",
         string after = "healthy",
-        string ready = "True"
+        string ready = "True",
+        Func<ApiClient, Task>? arrange = null
     )
     {
         using var server = new InMemoryApiServer();
@@ -81,6 +115,7 @@ public sealed class HostTurnTests
             Cancel
         );
         await ReportAsync(before);
+        await (arrange?.Invoke(api) ?? Task.CompletedTask);
 
         var failure = await Record.ExceptionAsync(() =>
             new HostTurn(api, "w1", new() { Checks = [check] }, Quiet, TimeProvider.System).RunAsync(ActAsync, Cancel)

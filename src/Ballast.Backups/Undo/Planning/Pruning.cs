@@ -142,7 +142,11 @@ internal sealed class Pruning(
                 {
                     going.Enqueue((item, next.Cause));
                     if (!Derived.Is(item, live))
-                        plan[item.Id] = Delete(item, $"it goes with {next.Item}", next.Cause);
+                        plan[item.Id] = Delete(
+                            item,
+                            $"it goes with {next.Item}{(state.WhyLeft(item) is null ? "" : $"; {DataNote}")}",
+                            next.Cause
+                        );
                 }
             }
         }

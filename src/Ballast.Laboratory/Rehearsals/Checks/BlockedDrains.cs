@@ -102,10 +102,10 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
 
     private async Task DrainAsync(string node, IReadOnlyList<Guarded> budgets, CancellationToken cancel)
     {
-        var drain = new NodeDrain(api, node, time);
-        await drain.CordonAsync(cancel);
+        var cordon = new NodeCordon(api, node);
+        await cordon.SetAsync(cancel);
         await Task.WhenAll(budgets.Select(budget => EmptyAsync(node, budget, cancel)));
-        await drain.UncordonAsync(cancel);
+        await cordon.LiftAsync(cancel);
         // As an upgrade does, give the pods that wait for this node the time to come back.
         await new Poll(PollEvery, Timeout, time).UntilAsync(
             async () => (await Task.WhenAll(budgets.Select(budget => StuckAsync(budget, cancel)))).All(reason => reason is null),
