@@ -206,7 +206,7 @@ internal sealed class ProxyFlags(FlagSet flags)
     private string? PodInterface() =>
         _detect.Value switch
         {
-            "ClusterCIDR" or "NodeCIDR" => null,
+            "" or "ClusterCIDR" or "NodeCIDR" => null,
             "BridgeInterface" => InterfaceName(_bridge),
             "InterfaceNamePrefix" => InterfaceName(_prefix) + "*",
             var other => throw new UsageException(

@@ -203,7 +203,8 @@ public static class BackupControllerCommand
         public Flag<bool> OwnTarget { get; } =
             flags.Bool("own-target", false, "--target is a folder of this control plane alone: take backups whoever leads.");
 
-        public Flag<string> RootDirectory { get; } = flags.String("root-dir", "/", "The folder that holds this control plane's files.");
+        public Flag<string> RootDirectory { get; } =
+            flags.NonEmptyString("root-dir", "/", "The folder that holds this control plane's files.");
 
         public Flag<string> S3Credentials { get; } =
             flags.String("s3-credentials", "", "The file with the credentials for --target, if it is a bucket.");

@@ -45,12 +45,12 @@ public sealed class LeaderElectionFlags
             "leases",
             "The type of resource object that is used for locking during leader election. Supported: 'leases'."
         );
-        _name = flags.String(
+        _name = flags.NonEmptyString(
             "leader-elect-resource-name",
             component,
             "The name of resource object that is used for locking during leader election."
         );
-        _namespace = flags.String(
+        _namespace = flags.NonEmptyString(
             "leader-elect-resource-namespace",
             "kube-system",
             "The namespace of resource object that is used for locking during leader election."

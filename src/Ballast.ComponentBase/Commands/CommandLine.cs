@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using System.CommandLine.Parsing;
+using Ballast.ComponentBase.Flags;
 
 namespace Ballast.ComponentBase.Commands;
 
@@ -20,7 +21,7 @@ public static class CommandLine
         Func<string, bool, bool>? report = null
     )
     {
-        var result = root.Parse(AsFlags(args));
+        var result = Parse(root, AsFlags(args));
         var isUnderstood = result.Errors.Count == 0 && FlagAmongArguments(result) is null;
         if (isUnderstood || IsHelp(result))
             return await result.InvokeAsync(
@@ -32,6 +33,16 @@ public static class CommandLine
         await Console.Error.WriteLineAsync($"{path}: {Explain(result)}");
         await Console.Error.WriteLineAsync($"See '{path} --help'.");
         return 2;
+    }
+
+    /// <summary>The parser sees no value in <c>--name=</c>, and would take the next word for it. A component gets the empty one.</summary>
+    public static ParseResult Parse(Command command, string[] args)
+    {
+        var result = command.Parse(args);
+        var empty = result.CommandResult.Command.Options.Where(FlagSet.TakesValue).Select(option => option.Name + "=").ToHashSet();
+        return empty.Overlaps(args)
+            ? command.Parse([.. args.SelectMany(word => empty.Contains(word) ? [word[..^1], ""] : new[] { word })])
+            : result;
     }
 
     /// <summary>Other programs accept these words, so users type them out of habit.</summary>

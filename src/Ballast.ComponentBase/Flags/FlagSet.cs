@@ -16,6 +16,9 @@ public sealed class FlagSet
 
     public Flag<string> String(string name, string value, string help) => Declare(name, value, help, token => token);
 
+    public Flag<string> NonEmptyString(string name, string value, string help) =>
+        Declare(name, value, help, token => token.Length > 0 ? token : throw new FormatException($"a value like {value}"));
+
     public Flag<int> Int(string name, int value, string help) =>
         Declare(name, value, help, token =>
             int.TryParse(token, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
@@ -87,18 +90,24 @@ public sealed class FlagSet
             read(result);
     }
 
+    /// <summary>Whether it is a component's flag, and no switch.</summary>
+    internal static bool TakesValue(Option option) => option is IDeclared and not Option<bool>;
+
+    private interface IDeclared;
+
+    private sealed class DeclaredOption<T>(string name) : Option<T>(name), IDeclared;
+
     private readonly List<Action<ParseResult>> _reads = [];
 
     private Flag<T> Declare<T>(string name, T value, string help, Func<string, T> parse, ArgumentArity? arity = null) =>
         Add(name, value, help, arity ?? ArgumentArity.ExactlyOne, many: false, tokens => parse(tokens.Count == 0 ? "" : tokens[^1]));
 
-    // "--name=" is an empty list, and has no token.
     private Flag<T> DeclareMany<T>(string name, T value, string help, Func<IReadOnlyList<string>, T> parse) =>
         Add(name, value, help, ArgumentArity.ZeroOrMore, many: true, parse);
 
     private Flag<T> Add<T>(string name, T value, string help, ArgumentArity arity, bool many, Func<IReadOnlyList<string>, T> parse)
     {
-        var option = new Option<T>("--" + name)
+        var option = new DeclaredOption<T>("--" + name)
         {
             Description = help + DefaultText(value),
             HelpName = typeof(T) == typeof(bool) ? null : TypeName<T>(),

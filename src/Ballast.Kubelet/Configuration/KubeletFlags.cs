@@ -246,13 +246,13 @@ internal sealed class KubeletFlags(Settings settings)
             endpoint => endpoint == "" || endpoint == _runtime.Value,
             "is not supported: images come from the pod runtime"
         );
-        var resources = _resources.Read();
+        var (resources, logs) = (_resources.Read(), Folder(_logs));
         return new KubeletOptions(
             NodeName: (_hostname.Value.Length > 0 ? _hostname.Value : Dns.GetHostName()).Trim().ToLowerInvariant(),
             nodeIP,
             Kubeconfig(),
-            Path.GetFullPath(_root.Demand(path => path.Length > 0, "must name a folder"), Environment.CurrentDirectory),
-            Path.GetFullPath(!_logs.IsSet && _podLogs.IsSet ? _podLogs.Value : Path.Combine(_logs.Value, "pods")),
+            Folder(_root),
+            Path.GetFullPath(!_logs.IsSet && _podLogs.IsSet ? _podLogs.Value : Path.Combine(logs, "pods")),
             NullIfEmpty(_manifests.Value) is { } manifests ? Path.GetFullPath(manifests) : null,
             _fileCheck.OrDefault(period => period > TimeSpan.Zero, "is not positive"),
             _node.Read() with
@@ -278,11 +278,11 @@ internal sealed class KubeletFlags(Settings settings)
             OomScoreAdj = _oomScore.Demand(score => score is >= -1000 and <= 1000, "must be from -1000 to 1000"),
             SecondaryPodCidr = podCidrs.ElementAtOrDefault(1),
             ResolverFile = _resolvers.Value,
-            LogLinksFolder = Path.GetFullPath(Path.Combine(_logs.Value, "containers")),
-            SystemLogsFolder = _systemLogs.Value ? Path.GetFullPath(_logs.Value, Environment.CurrentDirectory) : null,
+            LogLinksFolder = Path.Combine(logs, "containers"),
+            SystemLogsFolder = _systemLogs.Value ? logs : null,
             SystemdCgroups = _cgroupDriver.Parse(IsSystemd),
             CgroupRoot = Path.GetFullPath(_cgroupRoot.Value, "/"),
-            HostRoot = Path.GetFullPath(_hostRoot.Value, Environment.CurrentDirectory),
+            HostRoot = Folder(_hostRoot),
             Pulls = _pulls.Read(),
             ImagePullNetns = NullIfEmpty(_pullNetns.Value),
             MounterPath = NullIfEmpty(_mounter.Value),
@@ -307,6 +307,9 @@ internal sealed class KubeletFlags(Settings settings)
             );
         return NullIfEmpty(_kubeconfig.Value);
     }
+
+    private static string Folder(Setting<string> setting) =>
+        Path.GetFullPath(setting.Demand(path => path.Length > 0, "must name a folder"), Environment.CurrentDirectory);
 
     private static bool? IsSystemd(string driver) =>
         driver switch

@@ -16,16 +16,20 @@ public static class ContainerdCommand
             "Runs the machine's containerd (1.6 to 2.x) for a kubelet, with a configuration of its own.",
             flags =>
             {
-                var root = flags.String("root", "/var/lib/containerd", "Where images and containers are kept.");
-                var state = flags.String("state", "/run/containerd", "Where the state of running containers is kept.");
-                var address = flags.String("address", "/run/containerd/containerd.sock", "The path of its socket.");
-                var network = flags.String("cni-conf-dir", ContainerdSettings.MachineNetworkFolder, "Where CNI configurations are.");
-                var plugins = flags.String(
+                var root = flags.NonEmptyString("root", "/var/lib/containerd", "Where images and containers are kept.");
+                var state = flags.NonEmptyString("state", "/run/containerd", "Where the state of running containers is kept.");
+                var address = flags.NonEmptyString("address", "/run/containerd/containerd.sock", "The path of its socket.");
+                var network = flags.NonEmptyString(
+                    "cni-conf-dir",
+                    ContainerdSettings.MachineNetworkFolder,
+                    "Where CNI configurations are."
+                );
+                var plugins = flags.NonEmptyString(
                     "cni-bin-dir",
                     "/opt/cni/bin",
                     "Where CNI plugins are. Those in /usr/lib/cni, /usr/libexec/cni and /opt/cni/bin are linked into it."
                 );
-                var bridge = flags.String("bridge", "cni0", "The network bridge of this host's pods.");
+                var bridge = flags.NonEmptyString("bridge", "cni0", "The network bridge of this host's pods.");
                 var user = flags.String(
                     "config-dir",
                     "",

@@ -47,7 +47,7 @@ internal sealed partial class ComponentChecks : IComponentChecks
     public async Task<(string? Problem, IReadOnlyList<string> Warnings)> CheckAsync(IReadOnlyList<string> command, string? configuration)
     {
         var (component, flags) = (command[0], command.Skip(1).ToList());
-        if (CommandOf(component).Parse(flags).Errors is [_, ..] errors)
+        if (CommandLine.Parse(CommandOf(component), [.. flags]).Errors is [_, ..] errors)
             return (string.Join("; ", errors.Select(error => error.Message)), []);
         return component switch
         {
@@ -120,7 +120,9 @@ internal sealed partial class ComponentChecks : IComponentChecks
                 return Task.FromResult(0);
             };
         });
-        await reader.Parse(flags).InvokeAsync(new() { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false });
+        await CommandLine
+            .Parse(reader, [.. flags])
+            .InvokeAsync(new() { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false });
         return verdict;
     }
 

@@ -38,6 +38,28 @@ public sealed class CommandLineTests
         Assert.Equal(TimeSpan.FromSeconds(90), delay!.Value);
     }
 
+    [Theory]
+    [InlineData("--name=", "|a|False")]
+    [InlineData("--name= --elect", "|a|True")]
+    [InlineData("--name=x --name=", "|a|False")]
+    [InlineData("--name=x=", "x=|a|False")]
+    [InlineData("--servers= --unused= --labels= --name=x", "x||False")]
+    [InlineData("--elect=", "default|a|True")]
+    public async Task Nothing_after_the_equals_sign_is_the_empty_value(string arguments, string expected)
+    {
+        Func<string>? values = null;
+        var root = Root(flags =>
+        {
+            var (name, servers) = (flags.String("name", "default", ""), flags.StringSlice("servers", ["a"], ""));
+            var elect = flags.Bool("elect", false, "");
+            flags.Map("labels", "");
+            flags.Accepted("unused", "");
+            values = () => $"{name.Value}|{string.Join(',', servers.Value)}|{elect.Value}";
+        });
+        Assert.Equal(0, await CommandLine.InvokeAsync(root, ["thing", .. arguments.Split(' ')]));
+        Assert.Equal(expected, values!());
+    }
+
     [Fact]
     public async Task A_flag_that_is_not_given_keeps_its_default_and_says_so()
     {
@@ -79,13 +101,15 @@ public sealed class CommandLineTests
     [InlineData("--nam=x", "ballast thing: unknown flag \"--nam\", did you mean \"--name\"?")]
     [InlineData("--zzzzzzzzzzz", "ballast thing: unknown flag \"--zzzzzzzzzzz\"")]
     [InlineData("--count=many", "ballast thing: --count: \"many\" is not a whole number")]
+    [InlineData("--count=", "ballast thing: --count: \"\" is not a whole number")]
+    [InlineData("--name=", "ballast thing: --name: \"\" is not a value like web")]
     [InlineData("--delay=5", "ballast thing: --delay: \"5\" is not a duration like 15s or 1h30m")]
     [InlineData("stray", "ballast thing: unexpected argument \"stray\"")]
     public async Task What_cannot_be_parsed_is_named_in_one_sentence(string argument, string sentence)
     {
         var root = Root(flags =>
         {
-            flags.String("name", "", "A name.");
+            flags.NonEmptyString("name", "web", "A name.");
             flags.Int("count", 1, "A number.");
             flags.Duration("delay", TimeSpan.Zero, "Delay.");
         });

@@ -236,6 +236,20 @@ public sealed class KubeletConfigurationTests
     }
 
     [Fact]
+    public void An_empty_flag_overrides_the_file()
+    {
+        var options = Read("resolvConf: /a\ncgroupRoot: /b", "--resolv-conf=", "--cgroup-root=", "--cloud-provider=", "--eviction-hard=");
+        Assert.Equal(("", "/"), (options.ResolverFile, options.CgroupRoot));
+    }
+
+    [Theory]
+    [InlineData("--root-dir")]
+    [InlineData("--log-dir")]
+    [InlineData("--host-root")]
+    public void An_empty_folder_is_not_taken_for_the_working_directory(string flag) =>
+        Assert.Equal($"{flag}: must name a folder", Refusal("", flag + "="));
+
+    [Fact]
     public void Reservations_add_up_and_thresholds_replace_the_defaults()
     {
         var options = Read(
@@ -279,7 +293,7 @@ public sealed class KubeletConfigurationTests
             flags = new(set);
             return (_, _) => Task.FromResult(0);
         });
-        Assert.Equal(0, command.Parse(arguments.Length > 0 ? arguments : ["--node-ip=192.0.2.1"]).Invoke());
+        Assert.Equal(0, CommandLine.Parse(command, arguments.Length > 0 ? arguments : ["--node-ip=192.0.2.1"]).Invoke());
         return flags!.Read(ConfigurationFile.Parse(Header + text, "config.yaml"));
     }
 }
