@@ -17,6 +17,8 @@ namespace Ballast.Client;
 /// </remarks>
 public static class ClientFactory
 {
+    private const string PodAuthorities = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt";
+
     internal static readonly KeepAlive KeepAlive = new(
         PingAfter: TimeSpan.FromSeconds(2),
         AcknowledgeWithin: TimeSpan.FromSeconds(4),
@@ -103,13 +105,15 @@ public static class ClientFactory
             SslCaCerts = authorities,
             AccessToken = token,
         };
-        return WithToken(config, userAgent);
+        return WithToken(config, TrustOf(config), userAgent);
     }
 
-    /// <summary>A client with the service account of the pod that this runs in, whose token is read again as it is renewed.</summary>
+    /// <summary>A client with the service account of the pod that this runs in, whose token and CA are read again.</summary>
     /// <returns>Null outside a pod.</returns>
     public static ApiClient? InCluster(string userAgent) =>
-        KubernetesClientConfiguration.IsInCluster() ? WithToken(KubernetesClientConfiguration.InClusterConfig(), userAgent) : null;
+        KubernetesClientConfiguration.IsInCluster()
+            ? WithToken(KubernetesClientConfiguration.InClusterConfig(), ServerTrust.OfFile(PodAuthorities), userAgent)
+            : null;
 
     /// <summary>
     /// Like <see cref="Create(string, string, WriteFence?, ProxyRules?, TimeSpan)"/>, for clients that each have a token instead of the
@@ -137,9 +141,9 @@ public static class ClientFactory
             userAgent
         );
 
-    private static ApiClient WithToken(KubernetesClientConfiguration config, string userAgent)
+    private static ApiClient WithToken(KubernetesClientConfiguration config, ServerTrust trust, string userAgent)
     {
-        var sockets = Sockets(config, TrustOf(config), null, proxy: null);
+        var sockets = Sockets(config, trust, null, proxy: null);
         return new ApiClient(config, Patient(sockets, null, TimeProvider.System), userAgent);
     }
 

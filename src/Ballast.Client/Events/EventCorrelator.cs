@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Validation;
 using Ballast.ComponentBase.Caching;
 using k8s.Models;
 
@@ -84,7 +85,9 @@ internal sealed class EventCorrelator(TimeProvider time)
         lock (_naming)
         {
             _lastName = Math.Max(_lastName + 1, (time.GetUtcNow().UtcDateTime - DateTime.UnixEpoch).Ticks * 100);
-            return $"{kind.Name}.{_lastName:x}";
+            var name = $"{kind.Name}.{_lastName:x}";
+            // An object's name may be too long for that, or have characters that an event's may not.
+            return NameRules.DnsSubdomain(name).Any() ? Guid.NewGuid().ToString() : name;
         }
     }
 

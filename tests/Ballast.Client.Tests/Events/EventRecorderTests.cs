@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Validation;
 using Ballast.Client.Events;
 using Ballast.Testing;
 using Ballast.Testing.Api;
@@ -41,6 +42,16 @@ public sealed class EventRecorderTests : IAsyncDisposable
         Assert.Equal(("tester", "host-1", "tester"), (sent.Source.Component, sent.Source.Host, sent.ReportingComponent));
         Assert.Equal("u1", sent.InvolvedObject.Uid);
         Assert.Equal(new DateTime(2030, 1, 1, 0, 0, 0, DateTimeKind.Utc), sent.FirstTimestamp);
+    }
+
+    [Theory]
+    [InlineData("system:node", 1)]
+    [InlineData("2001:db8::1", 1)]
+    [InlineData("a", 253)]
+    public async Task An_event_has_a_valid_name_whatever_its_object_is_called(string name, int repeated)
+    {
+        _recorder.Event(Pod with { Name = string.Concat(Enumerable.Repeat(name, repeated)) }, EventType.Normal, "Seen", "hello");
+        Assert.Empty(NameRules.DnsSubdomain((await SentAsync(1)).Single().Metadata.Name));
     }
 
     [Fact]
