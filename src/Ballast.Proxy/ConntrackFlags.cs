@@ -7,10 +7,13 @@ namespace Ballast.Proxy;
 /// <summary>Upstream's <c>--conntrack-*</c>. Zero leaves a setting of the kernel as it is.</summary>
 internal sealed class ConntrackFlags(FlagSet flags)
 {
+    /// <summary>Or the table would take too much memory on a machine with hundreds of cores.</summary>
+    private const int MostByCores = 1 << 20;
+
     private readonly Flag<int> _perCore = flags.Int(
         "conntrack-max-per-core",
         32768,
-        "Connections to track per core; 0 leaves the limit alone."
+        "Connections to track per core, up to 1048576 in all; 0 leaves the limit alone."
     );
     private readonly Flag<int> _min = flags.Int("conntrack-min", 131072, "Connections to track, however few cores there are.");
     private readonly Flag<bool> _liberal = flags.Bool("conntrack-tcp-be-liberal", false, "Accept TCP packets outside the window.");
@@ -39,7 +42,7 @@ internal sealed class ConntrackFlags(FlagSet flags)
         var (perCore, min) = (Checked(_perCore.Name, _perCore.Value), Checked(_min.Name, _min.Value));
         var all = new Dictionary<string, long>
         {
-            [KernelSettings.ConntrackMax] = perCore == 0 ? 0 : Math.Max(perCore * Environment.ProcessorCount, min),
+            [KernelSettings.ConntrackMax] = perCore == 0 ? 0 : Math.Max(Math.Min(perCore * Environment.ProcessorCount, MostByCores), min),
             ["nf_conntrack_tcp_be_liberal"] = _liberal.Value ? 1 : 0,
         };
         foreach (var flag in new[] { _established, _closeWait, _udp, _udpStream })

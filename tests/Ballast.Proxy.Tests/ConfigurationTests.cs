@@ -27,22 +27,9 @@ public sealed class ConfigurationTests : IDisposable
             nftables: {masqueradeAll: true, masqueradeBit: null, minSyncPeriod: 0s, syncPeriod: 0s}
             """
         );
-        ProxyOptions? read = null;
-        var command = ComponentCommand.Create("kube-proxy", "", set =>
-        {
-            var flags = new ProxyFlags(set);
-            return (_, _) =>
-            {
-                read = flags.Options();
-                return Task.FromResult(0);
-            };
-        });
 
-        await command
-            .Parse([$"--config={file}", "--hostname-override=node"])
-            .InvokeAsync(cancellationToken: TestContext.Current.CancellationToken);
+        var read = await ReadAsync($"--config={file}", "--hostname-override=node");
 
-        Assert.NotNull(read);
         Assert.Equal(
             ("node", 2, 10256, true, 30),
             (read.NodeName, read.ClusterCidrs.Count, read.Healthz!.Port, read.MasqueradeAll, read.SyncPeriod.Seconds)
@@ -56,6 +43,23 @@ public sealed class ConfigurationTests : IDisposable
             chain.Rules.Contains("iifname != \"cali*\"", StringComparison.Ordinal)
         );
     }
+
+    [Theory]
+    [InlineData(2_000_000, 1, 1_048_576)]
+    [InlineData(2_000_000, 3_000_000, 3_000_000)]
+    [InlineData(1, 131_072, 131_072)]
+    public async Task Only_the_minimum_raises_the_conntrack_table_beyond_a_million(int perCore, int min, long expected) =>
+        Assert.Equal(
+            expected,
+            (await ReadAsync($"--conntrack-max-per-core={perCore}", $"--conntrack-min={min}")).Conntrack["nf_conntrack_max"]
+        );
+
+    [Fact]
+    public async Task Empty_flags_turn_a_server_off_or_choose_the_default_mode() =>
+        Assert.True(
+            await ReadAsync("--healthz-bind-address=", "--metrics-bind-address=", "--proxy-mode=", "--detect-local-mode=")
+                is { Healthz: null, Metrics: null, PodInterface: null }
+        );
 
     [Fact]
     public void An_unknown_field_is_named() =>
@@ -98,6 +102,22 @@ public sealed class ConfigurationTests : IDisposable
             text => KubeProxyConfiguration.Load(Write(text)),
             count: 500
         );
+
+    private static async Task<ProxyOptions> ReadAsync(params string[] arguments)
+    {
+        ProxyOptions? read = null;
+        var command = ComponentCommand.Create("kube-proxy", "", set =>
+        {
+            var flags = new ProxyFlags(set);
+            return (_, _) =>
+            {
+                read = flags.Options();
+                return Task.FromResult(0);
+            };
+        });
+        Assert.Equal(0, await CommandLine.InvokeAsync([command], ["kube-proxy", .. arguments]));
+        return read!;
+    }
 
     private string Write(string fields)
     {

@@ -49,6 +49,7 @@ internal sealed class Repairs(string node, IEventRecorder events, ComponentConte
         // The name as UID, as the kubelet has it: "kubectl describe node" looks for that.
         var about = new V1ObjectReference
         {
+            ApiVersion = "v1",
             Kind = "Node",
             Name = node,
             Uid = node,

@@ -66,7 +66,11 @@ public sealed class KernelSettingsTests : IDisposable, IEventRecorder
         Assert.Equal(["5", "0", "0"], files.Select(File.ReadAllText));
     }
 
-    void IEventRecorder.Event(V1ObjectReference about, string type, string reason, string message, string? action) => _events.Add(message);
+    void IEventRecorder.Event(V1ObjectReference about, string type, string reason, string message, string? action)
+    {
+        Assert.Equal(("v1", "Node"), (about.ApiVersion, about.Kind));
+        _events.Add(message);
+    }
 
     private KernelSettings Settings(ProxyOptions options) =>
         new(
