@@ -65,8 +65,11 @@ internal sealed class OfferedDevice(DevicePool pool, V1ResourceSliceSpec slice, 
 /// <summary>The devices that a driver manages together, as of its newest generation.</summary>
 internal sealed class DevicePool
 {
+    private readonly IReadOnlyList<V1ResourceSliceSpec> _slices;
+
     public DevicePool(IReadOnlyList<V1ResourceSliceSpec> slices)
     {
+        _slices = slices;
         Driver = slices[0].Driver;
         Name = slices[0].Pool.Name;
         Devices = [.. slices.SelectMany(s => (s.Devices ?? []).Select(d => new OfferedDevice(this, s, d)))];
@@ -100,6 +103,11 @@ internal sealed class DevicePool
     public bool IsValid { get; }
 
     public bool HasBindingConditions { get; }
+
+    /// <summary>Whether it has devices for the node, or a slice of counters whose devices may be yet to come.</summary>
+    public bool Concerns(string node, IDictionary<string, string> labels) =>
+        Devices.Any(d => d.IsReachableFrom(node, labels))
+        || _slices.Any(s => s.Devices is null or [] && (string.IsNullOrEmpty(s.NodeName) || s.NodeName == node));
 
     public override string ToString() => $"{Driver}/{Name}";
 }

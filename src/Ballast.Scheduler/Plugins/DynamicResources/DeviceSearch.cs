@@ -96,7 +96,7 @@ internal sealed class DeviceSearch(
     /// <summary>The node's devices that the request is about; for one that wants all, also those that are taken.</summary>
     private List<OfferedDevice> Candidates(DeviceRequest request)
     {
-        if (request.WantsAll && pools.FirstOrDefault(p => !p.IsComplete || !p.IsValid) is not null)
+        if (request.WantsAll && pools.Any(p => (!p.IsComplete || !p.IsValid) && p.Concerns(node, labels)))
             return [];
         return
         [
@@ -106,7 +106,7 @@ internal sealed class DeviceSearch(
                 .Where(d => d.IsReachableFrom(node, labels))
                 .Where(d => request.WantsAll || request.IsAdmin || d.IsShared || !use.IsUsed(d.Id))
                 .TakeWhile(_ => !(IsGivenUp = IsGivenUp || isLate())) // Selectors can be slow.
-                .Where(d => isSelected(request, d))
+                .Where(d => isSelected(request, d) && HasCapacity(request, d))
                 // Shareable devices go last.
                 .OrderBy(d => d.IsShared),
         ];
@@ -135,6 +135,11 @@ internal sealed class DeviceSearch(
             return null;
         return new(claim, request, device, device.IsShared ? taken : null);
     }
+
+    /// <summary>Asking for capacity also selects among devices that are not shared.</summary>
+    private static bool HasCapacity(DeviceRequest request, OfferedDevice device) =>
+        request.Capacity is null
+        || Amounts.Taken(device.Device, request.Capacity)?.All(t => t.Value <= Amounts.Of(device.Device.Capacity[t.Key].Value)) == true;
 
     private static Quantity Sum(IEnumerable<ChosenDevice> chosen, string capacity) =>
         chosen.Aggregate(Quantity.Zero, (sum, c) => c.Taken is { } taken ? sum + taken[capacity] : sum);

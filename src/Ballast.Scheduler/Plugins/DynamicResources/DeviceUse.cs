@@ -32,6 +32,8 @@ internal sealed class DeviceUse
             .SelectMany(Devices)
             .Where(d => IdOf(d) == device)
             .Concat(_pending.GetValueOrDefault(id, []))
+            // The API may show a share that is still pending.
+            .DistinctBy(d => d.ShareID)
             .Select(d => d.ConsumedCapacity is { } all && all.TryGetValue(capacity, out var amount) ? Amounts.Of(amount) : Quantity.Zero)
             .Aggregate(Quantity.Zero, (sum, amount) => sum + amount);
     }

@@ -141,6 +141,9 @@ internal sealed class DynamicResourcesPlugin
     {
         if (state.Find<PodDevices>() is not { } devices)
             return new(null, "no new claims to deallocate");
+        // An error, so that the pod is retried after a backoff: no event would say that there is more time now.
+        if (snapshot.Nodes.FirstOrDefault(n => nodeStatuses.GetValueOrDefault(n.Name) == GivenUp) is { } late)
+            throw new PluginException($"node {late.Name}: {GivenUp.Reasons[0]}");
         var refusing = snapshot.Nodes.Where(n => nodeStatuses.GetValueOrDefault(n.Name) == NotReachable);
         var idle = refusing
             .SelectMany(n => OnNode(devices, pod, n.Allocatable).Ready.Where(c => !IsUsable(c, n.Name, n.Labels)))

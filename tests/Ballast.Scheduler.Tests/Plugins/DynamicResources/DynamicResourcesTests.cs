@@ -47,6 +47,9 @@ public sealed class DynamicResourcesTests : IAsyncDisposable
             { "any, and a large one", [Request(), Request("s", selector: "large")], $" | {None} | {None}" },
             { "a large one or two small ones", [FirstOf("r", ("large", 1), ("small", 2))], $" | {None} | {None}" },
             { "a large one or a small one", [FirstOf("r", ("large", 1), ("small", 1))], " |  | " + None },
+            { "two for an administrator", [Request(count: 2, with: r => r.AdminAccess = true)], $" | {None} | {None}" },
+            { "all large ones or all small ones", [AllOf("large", "small")], " |  | " + None },
+            { "all of a kind, and a large one", [AllOf("large", "small"), Request("s", selector: "large")], $" | {None} | {None}" },
             { "an unknown class", [Request(with: r => r.DeviceClassName = "none")], "request r: device class none does not exist" },
         };
 
@@ -154,10 +157,6 @@ public sealed class DynamicResourcesTests : IAsyncDisposable
         await _cluster.StartAsync();
         Assert.Equal($" | {None} | {None}", Filter(Pod("p", "two")));
         Assert.Equal($"{None} | {None} | {None}", Filter(Pod("p", "three")));
-
-        static Dictionary<string, V1Counter> Counters(int slices) => new() { ["slices"] = new() { Value = new($"{slices}") } };
-        static V1Device Part(string name, int slices) =>
-            Device(name, with: d => d.ConsumesCounters = [new() { CounterSet = "card", Counters = Counters(slices) }]);
     }
 
     [Fact]
@@ -185,11 +184,82 @@ public sealed class DynamicResourcesTests : IAsyncDisposable
         Assert.Equal($"{None} | {None} | {None}", Filter(Pod("p", "thrice")));
         Assert.Equal($"{None} | {None} | {None}", Filter(Pod("p", "too-much")));
         Assert.Equal($" | {None} | {None}", Filter(Pod("p", "little")));
+    }
 
-        static V1DeviceRequest Memory(string name, string amount) =>
-            Request(name, with: r =>
-                r.Capacity = new() { Requests = new Dictionary<string, ResourceQuantity> { ["memory"] = new(amount) } }
-            );
+    [Theory]
+    [InlineData("whole", "")]
+    [InlineData("half", None)]
+    public async Task A_shared_part_of_a_card_takes_its_counters_once(string part, string expected)
+    {
+        var slice = Slice("a", Part("whole", 4) with { AllowMultipleAllocations = true }, Part("half", 2));
+        slice.Spec.SharedCounters = [new() { Name = "card", Counters = Counters(4) }];
+        await _cluster.CreateAsync(Class());
+        await _cluster.CreateAsync(slice);
+        await _cluster.CreateAsync(Claim("first", Request(selector: "whole")));
+        await _cluster.CreateAsync(Claim("next", AllOf(part)));
+        await _cluster.StartAsync();
+        Reserve(new(Pod("p", "first")), "a");
+        Assert.Equal($"{expected} | {None} | {None}", Filter(Pod("q", "next")));
+    }
+
+    [Fact]
+    public async Task A_share_that_the_API_shows_before_its_write_is_answered_counts_once()
+    {
+        await _cluster.CreateAsync(Class());
+        await _cluster.CreateAsync(Slice("a", WithMemory("1", "2Gi") with { AllowMultipleAllocations = true }));
+        await _cluster.CreateAsync(Claim("first", Memory("r", "1Gi")));
+        await _cluster.CreateAsync(Claim("next", Memory("r", "1Gi")));
+        await _cluster.StartAsync();
+        var held = Reserve(new(Pod("p", "first")), "a").Read<PodDevices>().Held.Single();
+
+        await _cluster.Client.Resources<Resourcev1ResourceClaim>().UpdateStatusAsync(held, TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(() => Filter(Pod("p", "first")) == $" | {Elsewhere} | {Elsewhere}", "the watch");
+
+        Assert.Equal($" | {None} | {None}", Filter(Pod("q", "next")));
+    }
+
+    [Theory]
+    [InlineData("ExactCount")]
+    [InlineData("All")]
+    public async Task A_request_for_capacity_passes_over_devices_that_have_less(string mode)
+    {
+        var request = Memory("r", "4Gi");
+        request.Exactly.AllocationMode = mode;
+        await _cluster.CreateAsync(Class());
+        await _cluster.CreateAsync(Slice("a", Device("1"), WithMemory("2", "4Gi")));
+        await _cluster.CreateAsync(Slice("b", WithMemory("1", "2Gi")));
+        await _cluster.CreateAsync(Claim("c", request));
+        await _cluster.StartAsync();
+        Assert.Equal($" | {None} | {None}", Filter(Pod("p", "c")));
+    }
+
+    [Theory]
+    [InlineData(32, "")]
+    [InlineData(33, None)]
+    public async Task A_claim_has_at_most_32_devices(int count, string expected)
+    {
+        await _cluster.CreateAsync(Class());
+        await _cluster.CreateAsync(Slice("a", [.. Enumerable.Range(0, 40).Select(i => Device($"d{i}"))]));
+        await _cluster.CreateAsync(Claim("c", Request(count: count)));
+        await _cluster.StartAsync();
+        Assert.Equal($"{expected} | {None} | {None}", Filter(Pod("p", "c")));
+    }
+
+    [Theory]
+    [InlineData(2, " |  | ")]
+    [InlineData(3, $" | {None} | {None}")]
+    public async Task A_request_for_all_devices_waits_only_for_the_pools_of_its_node(int slices, string expected)
+    {
+        await _cluster.CreateAsync(Class());
+        await _cluster.CreateAsync(Slice("a", Device("1")));
+        foreach (var slice in new[] { Slice("b", Device("1")), Slice("c", Device("2")) })
+        {
+            (slice.Spec.Pool.Name, slice.Spec.Pool.ResourceSliceCount) = ("rack", slices);
+            await _cluster.CreateAsync(slice);
+        }
+        await _cluster.CreateAsync(Claim("c", AllOf("small")));
+        await _cluster.StartAsync();
+        Assert.Equal(expected, Filter(Pod("p", "c")));
     }
 
     [Fact]
@@ -241,6 +311,17 @@ public sealed class DynamicResourcesTests : IAsyncDisposable
         var late = new DynamicResourcesPlugin(_cluster.Client, _cluster.Informers, new ByModel(), _events, new(), time);
         await _cluster.StartAsync();
         Assert.Equal("timed out trying to allocate devices !", Make.Filter(late, Pod("p", "c"), Make.Snapshot([Make.Node("a")])));
+    }
+
+    [Fact]
+    public async Task Running_out_of_time_without_a_node_is_an_error_so_that_the_pod_is_retried()
+    {
+        await CreateDevicesAsync();
+        await _cluster.CreateAsync(Claim("c", Request()));
+        await _cluster.StartAsync();
+        _time.AutoAdvanceAmount = TimeSpan.FromMinutes(1);
+        var error = await Assert.ThrowsAsync<PluginException>(() => PostFilterAsync(Pod("p", "c")));
+        Assert.Equal("node b: timed out trying to allocate devices", error.Message);
     }
 
     [Fact]
@@ -416,6 +497,23 @@ public sealed class DynamicResourcesTests : IAsyncDisposable
         await _cluster.CreateAsync(Slice("a", Device("1", "large"), Device("2"), Device("3")));
         await _cluster.CreateAsync(Slice("b", Device("1")));
     }
+
+    private static V1DeviceRequest AllOf(params string[] models)
+    {
+        var request = FirstOf("r", [.. models.Select(model => (model, 1L))]);
+        return request with { FirstAvailable = [.. request.FirstAvailable.Select(a => a with { AllocationMode = "All", Count = null })] };
+    }
+
+    private static V1DeviceRequest Memory(string name, string amount) =>
+        Request(name, with: r => r.Capacity = new() { Requests = new Dictionary<string, ResourceQuantity> { ["memory"] = new(amount) } });
+
+    private static V1Device WithMemory(string name, string amount) =>
+        Device(name, with: d => d.Capacity = new Dictionary<string, V1DeviceCapacity> { ["memory"] = new() { Value = new(amount) } });
+
+    private static Dictionary<string, V1Counter> Counters(int slices) => new() { ["slices"] = new() { Value = new($"{slices}") } };
+
+    private static V1Device Part(string name, int slices) =>
+        Device(name, model: name, d => d.ConsumesCounters = [new() { CounterSet = "card", Counters = Counters(slices) }]);
 
     private static V1Node[] Nodes() => [Make.Node("a"), Make.Node("b"), Make.Node("c")];
 
