@@ -4,6 +4,7 @@ using Ballast.Client.Events;
 using Ballast.Kubelet.Allocations;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Kubelet.Serving;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -16,6 +17,7 @@ internal sealed class DraManager : IResourceManager
 {
     private readonly ApiClient? _api;
     private readonly IPodEvents _events;
+    private readonly TimeProvider _time;
     private readonly DraCheckpoint _checkpoint;
     private readonly KeyedLock _claimLocks = new(); // One claim's preparation may wait for another's, so they share no lock.
     private readonly Lock _lock = new(); // Guards the checkpoint, and changes of the field below.
@@ -26,7 +28,7 @@ internal sealed class DraManager : IResourceManager
     {
         (_api, _events, _checkpoint) = (api, environment.Events, new(environment.Folders.Root));
         _claims = _checkpoint.Read(environment.Logs.CreateLogger<DraManager>()).ToImmutableDictionary(c => Key(c.Namespace, c.ClaimName));
-        Drivers = new(api, environment);
+        (Drivers, _time) = (new(api, environment), environment.Time);
     }
 
     public DraDrivers Drivers { get; }
@@ -41,8 +43,7 @@ internal sealed class DraManager : IResourceManager
     {
         try
         {
-            foreach (var (name, isOwned) in PodClaims.Of(pod))
-                await PrepareAsync(pod, name, isOwned, cancel);
+            await MeasureAsync("PrepareResources", [.. PodClaims.Of(pod)], claim => PrepareAsync(pod, claim.Name, claim.IsOwned, cancel));
             return null;
         }
         catch (Exception e) when (e is RuntimeException or HttpOperationException or HttpRequestException)
@@ -69,23 +70,42 @@ internal sealed class DraManager : IResourceManager
         return edits;
     }
 
-    public async Task ReleaseAsync(string podUid, CancellationToken cancel)
+    public Task ReleaseAsync(string podUid, CancellationToken cancel) =>
+        MeasureAsync("UnprepareResources", [.. _claims.Where(c => c.Value.PodUIDs.ContainsKey(podUid)).Select(c => c.Key)], key =>
+            ReleaseAsync(podUid, key, cancel)
+        );
+
+    private async Task MeasureAsync<T>(string operation, List<T> claims, Func<T, Task> handle)
     {
-        foreach (var key in _claims.Where(c => c.Value.PodUIDs.ContainsKey(podUid)).Select(c => c.Key))
+        if (claims.Count == 0)
+            return;
+        var (started, isError) = (_time.GetTimestamp(), "true");
+        try
         {
-            using var locked = await _claimLocks.EnterAsync(key, cancel);
-            var claim = _claims[key];
-            if (claim.PodUIDs.Count > 1)
-            {
-                Set(key, claim with { PodUIDs = claim.PodUIDs.Where(p => p.Key != podUid).ToDictionary() });
-                continue;
-            }
-            // If this fails halfway, the next pod must not take the claim as prepared.
-            Set(key, claim with { IsPrepared = false });
-            foreach (var driver in claim.DriverState.Keys)
-                await Drivers.Get(driver).UnprepareAsync(claim, cancel);
-            Set(key, null);
+            foreach (var claim in claims)
+                await handle(claim);
+            isError = "false";
         }
+        finally
+        {
+            KubeletMetrics.DraOperations.WithLabels(operation, isError).Observe(_time.GetElapsedTime(started).TotalSeconds);
+        }
+    }
+
+    private async Task ReleaseAsync(string podUid, string key, CancellationToken cancel)
+    {
+        using var locked = await _claimLocks.EnterAsync(key, cancel);
+        var claim = _claims[key];
+        if (claim.PodUIDs.Count > 1)
+        {
+            Set(key, claim with { PodUIDs = claim.PodUIDs.Where(p => p.Key != podUid).ToDictionary() });
+            return;
+        }
+        // If this fails halfway, the next pod must not take the claim as prepared.
+        Set(key, claim with { IsPrepared = false });
+        foreach (var driver in claim.DriverState.Keys)
+            await Drivers.Get(driver).UnprepareAsync(claim, cancel);
+        Set(key, null);
     }
 
     private async Task PrepareAsync(V1Pod pod, string name, bool isOwned, CancellationToken cancel)

@@ -39,6 +39,7 @@ internal sealed class NodeReporter(
     private volatile V1Node? _node;
     private long _reported;
     private long _read;
+    private bool _toldOfReboot;
     private IList<string> _podCidrs = []; // As last sent to the runtime.
     private string? _mtuLabel; // Likewise.
 
@@ -191,8 +192,11 @@ internal sealed class NodeReporter(
         status.Images = await _images.ListAsync(_node.Status?.Images, cancel);
         RecordConditions(status);
         var boot = status.NodeInfo?.BootID;
-        if (_node.Status?.NodeInfo?.BootID is { Length: > 0 } lastBoot && lastBoot != boot)
+        if (!_toldOfReboot && _node.Status?.NodeInfo?.BootID is { Length: > 0 } lastBoot && lastBoot != boot)
+        {
             Emit("Rebooted", $"Node {options.NodeName} has been rebooted, boot id: {boot}", EventType.Warning);
+            _toldOfReboot = true;
+        }
         if (
             _reported != 0
             && time.GetElapsedTime(_reported) < options.Node.StatusReportFrequency

@@ -32,12 +32,13 @@ internal interface IPluginHandler
 /// <summary>Registers the plugins that have a socket in <c>ROOT/plugins_registry</c>.</summary>
 internal sealed class PluginWatcher(string root, HostPaths paths, IReadOnlyList<IPluginHandler> handlers, TimeProvider time, ILogger logger)
 {
-    /// <summary>How long a plugin may take to answer while it registers, and how soon it is asked again.</summary>
+    /// <summary>How long a plugin may take to answer while it registers.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan ScanInterval = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromMinutes(2));
 
-    private readonly ConcurrentDictionary<Registrar, (Registration? Result, long Asked)> _known = new();
+    private readonly ConcurrentDictionary<Registrar, (Registration? Result, long Asked, int Attempts)> _known = new();
     private readonly Dictionary<IPluginHandler, List<IPlugin>> _told = [];
 
     /// <summary>A registrar that restarts creates its socket again, and must be asked again.</summary>
@@ -58,14 +59,18 @@ internal sealed class PluginWatcher(string root, HostPaths paths, IReadOnlyList<
         }
     }
 
-    private async Task ScanAsync(DirectoryInfo folder, CancellationToken cancel)
+    internal async Task ScanAsync(DirectoryInfo folder, CancellationToken cancel)
     {
         var sockets = folder.Exists ? folder.GetFiles("*", new EnumerationOptions { RecurseSubdirectories = true }) : [];
         var present = sockets.Select(s => new Registrar(s.FullName, s.LastWriteTimeUtc)).ToList();
         foreach (var gone in _known.Keys.Except(present))
             _known.TryRemove(gone, out _);
         await Task.WhenAll(
-            present.Where(IsDue).Select(async r => _known[r] = (await TryRegisterAsync(r.Socket, cancel), time.GetTimestamp()))
+            present
+                .Where(IsDue)
+                .Select(async r =>
+                    _known[r] = (await TryRegisterAsync(r.Socket, cancel), time.GetTimestamp(), _known.GetValueOrDefault(r).Attempts + 1)
+                )
         );
 
         var registered = _known.OrderByDescending(k => k.Key.Created).Select(k => k.Value.Result).OfType<Registration>().ToList();
@@ -78,7 +83,8 @@ internal sealed class PluginWatcher(string root, HostPaths paths, IReadOnlyList<
     }
 
     private bool IsDue(Registrar registrar) =>
-        !_known.TryGetValue(registrar, out var last) || (last.Result is null && time.GetElapsedTime(last.Asked) > Timeout);
+        !_known.TryGetValue(registrar, out var last)
+        || (last.Result is null && time.GetElapsedTime(last.Asked) >= Retries.After(last.Attempts));
 
     private async Task<Registration?> TryRegisterAsync(string socket, CancellationToken cancel)
     {

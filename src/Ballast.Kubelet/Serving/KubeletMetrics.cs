@@ -105,6 +105,13 @@ internal static class KubeletMetrics
         "resource_name"
     );
 
+    public static readonly Histogram DraOperations = Metrics.CreateHistogram(
+        "dra_operations_duration_seconds",
+        "Time to prepare or unprepare all ResourceClaims of a pod.",
+        ["operation_name", "is_error"],
+        new() { Buckets = Histogram.ExponentialBuckets(0.1, Math.Pow(400, 1.0 / 14), 15) }
+    );
+
     public static readonly Counter Evictions = Metrics.CreateCounter("kubelet_evictions", "Pods evicted.", "eviction_signal");
     public static readonly Counter RenewalErrors = Metrics.CreateCounter(
         "kubelet_certificate_manager_client_expiration_renew_errors",

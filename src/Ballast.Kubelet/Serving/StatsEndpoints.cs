@@ -18,7 +18,7 @@ internal sealed class StatsEndpoints(StatsProvider stats, PodWorkers workers, Vo
     public async Task SummaryAsync(HttpContext http)
     {
         var (full, cancel) = (http.Request.Query["only_cpu_and_memory"] != "true", http.RequestAborted);
-        var summary = await stats.SummaryAsync(withStorage: full, cancel);
+        var summary = SwapUsage.AddTo(await stats.SummaryAsync(withStorage: full, cancel));
         await http.Response.WriteAsJsonAsync(
             full ? await WithVolumesAsync(await stats.WithNetworkAsync(summary, cancel)) : summary,
             Json,
@@ -27,7 +27,10 @@ internal sealed class StatsEndpoints(StatsProvider stats, PodWorkers workers, Vo
     }
 
     public async Task ResourceAsync(HttpContext http) =>
-        await WriteMetricsAsync(http, UsageMetrics.Resource(await stats.SummaryAsync(withStorage: false, http.RequestAborted)));
+        await WriteMetricsAsync(
+            http,
+            UsageMetrics.Resource(SwapUsage.AddTo(await stats.SummaryAsync(withStorage: false, http.RequestAborted)))
+        );
 
     public async Task CadvisorAsync(HttpContext http)
     {

@@ -50,7 +50,10 @@ internal sealed class ManifestReader(string nodeName, PodValidator validate, str
                 .Select(p => FieldError.Invalid(metadata.Child("name"), name, p));
         var namespaces = NameRules.DnsLabel(ns ?? "default").Select(p => FieldError.Invalid(metadata.Child("namespace"), ns, p));
         var containers = pod.Spec?.Containers is { Count: > 0 } ? null : FieldError.Required(FieldPath.Of("spec").Child("containers"), "");
-        return [.. names, .. namespaces, .. containers is null ? validate(fields) : [containers]];
+        FieldError[] claims = pod.Spec?.ResourceClaims is { Count: > 0 }
+            ? [FieldError.Forbidden(FieldPath.Of("spec").Child("resourceClaims"), "static pods may not use ResourceClaims")]
+            : [];
+        return [.. names, .. namespaces, .. claims, .. containers is null ? validate(fields) : [containers]];
     }
 
     private StaticPod OnThisNode(V1Pod pod, string hash, DateTimeOffset now)

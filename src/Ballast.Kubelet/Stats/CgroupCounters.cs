@@ -22,6 +22,8 @@ internal sealed class CgroupCounters(Cgroup group)
     public long? SwapBytes =>
         Rows(group.FolderOf("memory"), "memory.swap.current") is [[var bytes]] ? Number(bytes) : After("total_swap", _memory);
 
+    public long? SwapLimit => Rows(group.FolderOf("memory"), "memory.swap.max") is [[var bytes]] ? Number(bytes) : null;
+
     public IEnumerable<DiskCounters> Disks()
     {
         if (group.IsV2)

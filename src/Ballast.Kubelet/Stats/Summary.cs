@@ -10,6 +10,8 @@ internal sealed record Summary(NodeStats Node, IReadOnlyList<PodStats> Pods);
 internal sealed record NodeStats(string NodeName, DateTime StartTime, CpuStats Cpu, MemoryStats Memory, FsStats Fs)
 {
     public RuntimeStats? Runtime { get; init; }
+
+    public SwapStats? Swap { get; init; }
 }
 
 internal sealed record RuntimeStats(FsStats ImageFs);
@@ -29,6 +31,9 @@ internal sealed record PodStats(PodReference PodRef, DateTime StartTime, IReadOn
             Containers.Sum(c => c.Memory.UsageBytes),
             Containers.Sum(c => c.Memory.RssBytes)
         );
+
+    public SwapStats? Swap =>
+        Containers.Any(c => c.Swap is not null) ? new(Memory.Time, Containers.Sum(c => c.Swap?.SwapUsageBytes ?? 0), null) : null;
 
     public NetworkStats? Network { get; init; }
 
@@ -51,6 +56,8 @@ internal sealed record ContainerStats(string Name, DateTime StartTime, CpuStats 
     [JsonIgnore]
     public Cgroup? Cgroup { get; init; }
 
+    public SwapStats? Swap { get; init; }
+
     public FsStats? Rootfs { get; init; }
 
     public FsStats? Logs { get; init; }
@@ -62,6 +69,9 @@ internal sealed record CpuStats(DateTime Time, long UsageCoreNanoSeconds, long U
 
 /// <param name="WorkingSetBytes">The usage without inactive file pages, which the kernel can drop.</param>
 internal sealed record MemoryStats(DateTime Time, long WorkingSetBytes, long UsageBytes, long RssBytes, long? AvailableBytes = null);
+
+/// <param name="SwapAvailableBytes">Null without a limit.</param>
+internal sealed record SwapStats(DateTime Time, long SwapUsageBytes, long? SwapAvailableBytes);
 
 internal sealed record NetworkStats(string Name, long RxBytes, long RxErrors, long TxBytes, long TxErrors);
 

@@ -16,6 +16,10 @@ internal static class UsageMetrics
             .Add("node_memory_working_set_bytes", "Working set of the node", node, n => n.Memory.WorkingSetBytes)
             .Add("pod_cpu_usage_seconds_total", "CPU time used by the pod", pods, p => p.Cpu.UsageCoreNanoSeconds / 1e9)
             .Add("pod_memory_working_set_bytes", "Working set of the pod", pods, p => p.Memory.WorkingSetBytes)
+            .Add("node_swap_usage_bytes", "Swap used by the node", node, n => n.Swap?.SwapUsageBytes)
+            .Add("pod_swap_usage_bytes", "Swap used by the pod", pods, p => p.Swap?.SwapUsageBytes)
+            .Add("container_swap_usage_bytes", "Swap used by the container", containers, c => c.Swap?.SwapUsageBytes)
+            .Add("container_swap_limit_bytes", "Swap that it may use", containers, c => c.Swap?.SwapUsageBytes + c.Swap?.SwapAvailableBytes)
             .ToString();
     }
 

@@ -8,12 +8,12 @@ using k8s.Models;
 namespace Ballast.Kubelet.Volumes;
 
 /// <summary><c>local</c> persistent volumes, including the folders of the built-in provisioner.</summary>
-internal sealed class LocalVolumes(ApiClient api, string root, HostPaths paths, OwnNode node, ILogger logger)
+internal sealed class LocalVolumes(ApiClient api, OwnNode node, PodEnvironment environment, ILogger logger)
 {
     public const string Kind = "local-volume";
 
-    private readonly string _provisioned = Path.Combine(root, LocalPath.Folder);
-    private readonly PodFolders _folders = new(root);
+    private readonly string _provisioned = Path.Combine(environment.Folders.Root, LocalPath.Folder);
+    private readonly PodFolders _folders = environment.Folders;
     private readonly KeyedLock _busy = new();
 
     /// <summary>Whether a pod may be working with the volume's files now.</summary>
@@ -23,7 +23,7 @@ internal sealed class LocalVolumes(ApiClient api, string root, HostPaths paths, 
     public async Task<MountedVolume> SetUpAsync(V1Pod pod, V1PersistentVolume volume, bool readOnly, CancellationToken cancel)
     {
         var isLocalPath = volume.GetAnnotation("pv.kubernetes.io/provisioned-by") == LocalPath.Provisioner;
-        var path = isLocalPath ? await FolderOfAsync(pod, volume, cancel) : paths.ToMachine(volume.Spec.Local.Path);
+        var path = isLocalPath ? await FolderOfAsync(pod, volume, cancel) : environment.HostPaths.ToMachine(volume.Spec.Local.Path);
         if (!Path.Exists(path))
             throw new RuntimeException($"path \"{path}\" does not exist");
         if (volume.Spec.VolumeMode == "Block")
@@ -37,7 +37,7 @@ internal sealed class LocalVolumes(ApiClient api, string root, HostPaths paths, 
         using var locked = await _busy.EnterAsync(path, cancel);
         // A database that runs has given its files the modes that it needs.
         if (isWritable && !IsInUse(pod, volume))
-            VolumeOwner.Give(path, pod, logger, cancel);
+            VolumeOwner.Give(path, pod, environment, cancel);
         return new(await BindAsync(pod, volume, path, cancel), readOnly)
         {
             Relabel = true,

@@ -335,7 +335,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
             // A tmpfs is open to everyone already, and has the sticky bit.
             if (empty.Medium != "Memory")
                 File.SetUnixFileMode(folder, ForEveryone);
-            VolumeOwner.Give(folder, pod, _logger, CancellationToken.None);
+            VolumeOwner.Give(folder, pod, environment, CancellationToken.None);
         }
         return new(folder) { Relabel = true, Measure = empty.Medium == "Memory" ? VolumeUsage.OfFileSystem(folder) : null };
     }

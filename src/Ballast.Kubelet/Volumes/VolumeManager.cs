@@ -38,7 +38,7 @@ internal sealed class VolumeManager
         (_api, _runtimes, _statuses, _folders, _time) = (api, runtimes, statuses, environment.Folders, environment.Time);
         _logger = environment.Logs.CreateLogger<VolumeManager>();
         (_node, _paths, _nfs) = (node, environment.HostPaths, environment.Nfs);
-        _local = new(api, _folders.Root, _paths, _node, _logger) { IsInUse = IsInUse };
+        _local = new(api, _node, environment, _logger) { IsInUse = IsInUse };
         _records = new(_folders, _logger);
         _csi = new(api, _node, _drivers, _records, environment);
     }
@@ -64,7 +64,8 @@ internal sealed class VolumeManager
             return await _csi.SetUpAsync(CsiVolume.Inline(pod, volume), Runs(pod), cancel);
         var claim = await ClaimAsync(pod, volume, cancel);
         var bound = await BoundVolumeAsync(claim, cancel);
-        var readOnly = volume.PersistentVolumeClaim?.ReadOnlyProperty == true;
+        // A pod's volumes of one claim share one mount.
+        var readOnly = PodVolumes.UsedBy(pod).Where(v => ClaimNameOf(pod, v) == claim.Name()).All(IsReadOnly);
         var mounted = bound.Spec switch
         {
             { Local: not null } => await _local.SetUpAsync(pod, bound, readOnly, cancel),
@@ -86,6 +87,7 @@ internal sealed class VolumeManager
             : "host-path";
         return mounted with
         {
+            ReadOnly = mounted.ReadOnly || IsReadOnly(volume),
             Claim = (claim.Name(), kind),
             Group = uint.TryParse(bound.GetAnnotation("pv.beta.kubernetes.io/gid"), CultureInfo.InvariantCulture, out var gid) ? gid : null,
             Measure = mounted.Measure ?? (mounted.IsDevice ? null : VolumeUsage.OfFileSystem(mounted.Path)),
@@ -138,6 +140,11 @@ internal sealed class VolumeManager
         }
     }
 
+    private static bool IsReadOnly(V1Volume volume) => volume.PersistentVolumeClaim?.ReadOnlyProperty == true;
+
+    private static string? ClaimNameOf(V1Pod pod, V1Volume volume) =>
+        volume.Ephemeral is null ? volume.PersistentVolumeClaim?.ClaimName : $"{pod.Name()}-{volume.Name}";
+
     private bool Runs(V1Pod pod) => _runtimes.For(pod).FindPodSandbox(pod.Uid()) is { Ready: true };
 
     /// <summary>By another pod that has it mounted, or by this one: one that 0.8.0 has started shows only by its sandbox.</summary>
@@ -151,7 +158,7 @@ internal sealed class VolumeManager
 
     private async Task<V1PersistentVolumeClaim> ClaimAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
     {
-        var name = volume.PersistentVolumeClaim?.ClaimName ?? $"{pod.Name()}-{volume.Name}";
+        var name = ClaimNameOf(pod, volume)!;
         var claim = await _api.Resources<V1PersistentVolumeClaim>().GetAsync(pod.Namespace(), name, cancel);
         var described = $"PVC {pod.Namespace()}/{name}";
         if (volume.Ephemeral is not null && claim.GetController()?.Uid != pod.Uid())

@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
+using Ballast.Client.Events;
 using Ballast.ComponentBase.Linux;
+using Ballast.Kubelet.Pods;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Volumes;
@@ -24,20 +26,35 @@ internal static class VolumeOwner
 
     /// <summary>Applies the pod's <c>fsGroup</c> to a writable volume, as its <c>fsGroupChangePolicy</c> says.</summary>
     /// <remarks>As upstream, the pod starts even if files refuse, as those of an NFS export with <c>root_squash</c> do.</remarks>
-    public static void Give(string folder, V1Pod pod, ILogger logger, CancellationToken cancel)
+    public static void Give(string folder, V1Pod pod, PodEnvironment environment, CancellationToken cancel)
     {
         if (pod.Spec.SecurityContext is not { FsGroup: { } group } security)
             return;
         var rootMatches = FileStatus.Of(folder)?.Group == group && File.GetUnixFileMode(folder).HasFlag(Read | Write | Enter);
         if (rootMatches && security.FsGroupChangePolicy == "OnRootMismatch")
             return;
-        if (Give(folder, group, writable: true, cancel) is { } refusal)
+        var (files, logger) = (0L, environment.Logs.CreateLogger<PodWorker>());
+        using var reports = environment.Time.CreateTimer(_ => Report(), null, TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(1));
+        if (Give(folder, group, writable: true, () => Interlocked.Increment(ref files), cancel) is { } refusal)
             logger.LogWarning("Not all files of a volume of pod {Pod} got its fsGroup: {Error}", pod.Metadata.Name, refusal);
+
+        void Report() =>
+            environment.Events.Record(
+                pod,
+                null,
+                EventType.Warning,
+                "VolumePermissionChangeInProgress",
+                $"Setting volume ownership for {folder}, processed {Interlocked.Read(ref files)} files. "
+                    + "Consider fsGroupChangePolicy: OnRootMismatch"
+            );
     }
 
     /// <summary>Files created later belong to the group too. No link is followed, even if another pod adds it meanwhile.</summary>
     /// <returns>Why the first file that could not be changed refused; null if all were changed.</returns>
-    public static string? Give(string folder, long group, bool writable, CancellationToken cancel = default)
+    public static string? Give(string folder, long group, bool writable, CancellationToken cancel = default) =>
+        Give(folder, group, writable, () => { }, cancel);
+
+    private static string? Give(string folder, long group, bool writable, Action onFile, CancellationToken cancel)
     {
         string? refusal = null;
         var more = writable ? Read | Write : Read;
@@ -49,6 +66,7 @@ internal static class VolumeOwner
             foreach (var name in parent is null ? [] : Directory.EnumerateFileSystemEntries(parent.Path).Select(e => Path.GetFileName(e)))
             {
                 cancel.ThrowIfCancellationRequested();
+                onFile();
                 using var entry = parent!.TryOpenDirect(name);
                 if (entry is null)
                 {

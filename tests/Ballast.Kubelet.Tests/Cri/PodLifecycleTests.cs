@@ -1,6 +1,7 @@
 using Ballast.ComponentBase.Waiting;
 using Ballast.Kubelet.Eviction;
 using Ballast.Testing;
+using Grpc.Core;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -178,6 +179,27 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task A_variable_may_hold_any_bytes_and_any_character_after_a_dollar()
+    {
+        var data = new Dictionary<string, byte[]> { ["A"] = [65, 255] };
+        await Client
+            .Resources<V1Secret>()
+            .CreateAsync(
+                new()
+                {
+                    Metadata = new() { Name = "key", NamespaceProperty = "default" },
+                    Data = data,
+                },
+                Cancel
+            );
+        Run(Runtime);
+
+        await StartAsync("pod", "containers: [{name: app, image: image, envFrom: [secretRef: {name: key}], env: [{name: B, value: $£}]}]");
+
+        Assert.Equal(["A\uFFFD", "$£"], Running.Config.Envs.Select(variable => variable.Value));
+    }
+
+    [Fact]
     public async Task A_resize_waits_for_room_even_across_a_restart_of_the_kubelet()
     {
         Run(Runtime);
@@ -199,6 +221,27 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
         );
 
         static string? Pending(V1Pod pod) => pod.Status.Conditions.FirstOrDefault(c => c.Type == "PodResizePending")?.Reason;
+    }
+
+    [Fact]
+    public async Task Each_condition_of_a_resize_names_the_generation_that_it_is_about()
+    {
+        Run(Runtime);
+        await StartAsync("pod", "containers: [{name: app, image: image, resources: {requests: {cpu: 1}}}]");
+        Fake.BeforeCall = method =>
+        {
+            if (method == "UpdateContainerResources")
+                throw new RpcException(new(StatusCode.Unknown, "busy"));
+        };
+        var granted = await ResizeAsync("cpu", "2");
+        await UntilAsync(p => Generation(p, "PodResizeInProgress") is not null);
+
+        var refused = await ResizeAsync("cpu", "100");
+
+        var pod = await UntilAsync(p => Generation(p, "PodResizePending") == refused.Generation());
+        Assert.Equal(granted.Generation(), Generation(pod, "PodResizeInProgress"));
+
+        static long? Generation(V1Pod pod, string type) => pod.Status.Conditions.FirstOrDefault(c => c.Type == type)?.ObservedGeneration;
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using System.Text.Json.Nodes;
 using Ballast.Client;
 using Ballast.Kubelet.DynamicResources;
@@ -101,6 +102,15 @@ public sealed class DraTests : KubeletOnFakeCri
         _error = "";
         await Pods.MergePatchAsync("default", "pod", """{"metadata": {"labels": {"try": "now"}}}""", Cancel);
         await UntilApp(app => app.Ready, "its start");
+
+        using var metrics = new MemoryStream();
+        await Prometheus.Metrics.DefaultRegistry.CollectAndExportAsTextAsync(metrics, Cancel);
+        foreach (var isError in new[] { "true", "false" })
+            Assert.Contains(
+                $$"""dra_operations_duration_seconds_count{operation_name="PrepareResources",is_error="{{isError}}"}""",
+                Encoding.UTF8.GetString(metrics.ToArray()),
+                StringComparison.Ordinal
+            );
     }
 
     [Fact]

@@ -49,6 +49,26 @@ public sealed class RegistrationTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task A_reboot_is_reported_once_even_if_the_status_cannot_be_written()
+    {
+        await RunMarkedAsync();
+        await StopAsync();
+        await Nodes.MergePatchAsync(null, "node-1", """{"status": {"nodeInfo": {"bootID": "earlier"}}}""", Cancel, "status");
+        var writes = 0;
+        Server.Intercept = (request, _) =>
+            request.RequestUri!.AbsolutePath == "/api/v1/nodes/node-1/status" && Interlocked.Increment(ref writes) <= 2
+                ? throw new HttpRequestException("refused")
+                : Task.FromResult<HttpResponseMessage?>(null);
+
+        Run(Runtime, Quiet);
+
+        await UntilNodeAsync(node => node.Status.NodeInfo.BootID != "earlier");
+        await UntilEventAsync("Rebooted", "node-1");
+        var events = await Client.Resources<Corev1Event>().ListAsync(ListScope.All, Cancel);
+        Assert.Equal(1, events.Items.Single(e => e.Reason == "Rebooted").Count);
+    }
+
+    [Fact]
     public async Task A_node_that_nobody_changes_is_not_read_for_each_status_report()
     {
         var (reads, reports) = (0, 0);

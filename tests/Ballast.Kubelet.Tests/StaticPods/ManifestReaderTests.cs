@@ -34,8 +34,24 @@ public sealed class ManifestReaderTests : IDisposable
         "line 8: spec.containers[0].volumeMounts[0].name: Not found: \"data\""
     )]
     [InlineData("  - {name: web, image: a}", "line 8: spec.containers[1].name: Duplicate value: \"web\"")]
+    [InlineData(
+        "  resourceClaims: [{name: a, resourceClaimName: b}]",
+        "line 8: spec.resourceClaims: Forbidden: static pods may not use ResourceClaims"
+    )]
     public void A_problem_is_named_by_line_and_field(string more, string expected) =>
         Assert.Equal($"web.yaml, {expected}", Assert.Throws<FormatException>(() => Read(Web + more)).Message);
+
+    [Fact]
+    public void A_container_keeps_its_restart_rules()
+    {
+        const string Rules =
+            "    restartPolicy: Never\n    restartPolicyRules: [{action: Restart, exitCodes: {operator: In, values: [4]}}]";
+        Assert.Single(Read(Web + Rules).Pod.Spec.Containers[0].RestartPolicyRules);
+    }
+
+    [Fact]
+    public void YAML_that_begins_like_JSON_is_read() =>
+        Assert.Empty(Read("""{"apiVersion": "v1", kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: a}]}}""").Warnings);
 
     [Fact]
     public void An_unknown_field_is_warned_of() =>

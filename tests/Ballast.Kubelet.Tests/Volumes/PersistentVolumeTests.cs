@@ -126,6 +126,29 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         Assert.Equal(stage.StagingTargetPath, Wire.VolumeAtPath.Parser.ParseFrom(Calls("NodeUnstageVolume").Single()).Path);
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task A_claim_in_two_volumes_of_a_pod_is_writable_where_the_pod_says(bool firstReadOnly, bool secondReadOnly)
+    {
+        await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
+        await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
+
+        await PodAsync(
+            "a",
+            Use(firstReadOnly) + "}, {name: w, " + Use(secondReadOnly),
+            "volumeMounts: [{name: v, mountPath: /v}, {name: w, mountPath: /w}]"
+        );
+
+        await Until("default", "a", IsReady, "the pod");
+        var mounts = _cri.Containers.Values.Single().Config.Mounts.Where(m => m.HostPath == Published.TargetPath);
+        Assert.Equal([firstReadOnly, secondReadOnly], mounts.Select(m => m.Readonly));
+        Assert.Equal(firstReadOnly && secondReadOnly, Published.Readonly);
+
+        static string Use(bool readOnly) => $"persistentVolumeClaim: {{claimName: data, readOnly: {readOnly}}}";
+    }
+
     [Fact]
     public async Task An_inline_volume_needs_the_drivers_consent_and_cannot_forge_its_pod()
     {

@@ -1,9 +1,12 @@
 using System.Diagnostics;
 using Ballast.ComponentBase.Linux;
+using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Tests.Cri;
 using Ballast.Kubelet.Volumes;
 using Ballast.Testing.Commands;
+using Ballast.Testing.Events;
 using k8s.Models;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.Kubelet.Tests.Volumes;
 
@@ -56,6 +59,20 @@ public sealed class VolumeModeTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task A_slow_change_of_the_group_is_reported()
+    {
+        var (events, pod) = (new RecordedEvents(), Build.Pod());
+        pod.Spec.SecurityContext = new() { FsGroup = 2000 };
+        pod.Spec.Volumes = [new() { Name = "v", EmptyDir = new() }];
+        pod.Spec.Containers[0].VolumeMounts = [new() { Name = "v" }];
+        var environment = new PodEnvironment("node-1", [], "", new PodEvents(events), new HastyClock(), NullLoggerFactory.Instance);
+
+        await new PodVolumes(environment with { Folders = new(Folder.Path) }, Runtime).PrepareAsync(pod, Cancel);
+
+        await events.SingleAsync("Warning VolumePermissionChangeInProgress *OnRootMismatch*");
+    }
+
+    [Fact]
     public void Files_that_refuse_the_group_are_reported_and_do_not_fail_the_volume()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting takes root");
@@ -83,4 +100,14 @@ public sealed class VolumeModeTests : KubeletOnFakeCri
 
     private static async Task<string> StatAsync(string path) =>
         (await new ProcessStartInfo("stat", ["-c", "%a %u %g", path]).SucceedAsync(cancel: TestContext.Current.CancellationToken)).Trim();
+
+    /// <summary>Each timer is due as soon as it is made.</summary>
+    private sealed class HastyClock : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            callback(state);
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
 }

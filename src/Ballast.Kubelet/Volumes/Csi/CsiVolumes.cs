@@ -55,7 +55,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             await calls.StageAsync(attachment, cancel);
             await calls.PublishAsync(attachment, settings, cancel);
             if (!isInUse && volume.NeedsOwner(driver, settings.FsGroupPolicy))
-                VolumeOwner.Give(TargetIn(folder), volume.Pod, environment.Logs.CreateLogger<CsiVolumes>(), cancel);
+                VolumeOwner.Give(TargetIn(folder), volume.Pod, environment, cancel);
             if (volume.IsBlock)
                 environment.Folders.LinkDevice(volume.Pod.Uid(), PodFolders.Csi, volume.Name, TargetIn(folder));
             _published[folder] = true;
