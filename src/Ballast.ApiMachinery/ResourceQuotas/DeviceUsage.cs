@@ -17,6 +17,9 @@ public static class DeviceUsage
             sum.Plus(Of(request))
         );
 
+    internal static IEnumerable<(string Class, Quantity Count)> ByClass(Resourcev1ResourceClaim claim) =>
+        Of(claim).Where(usage => usage.Key != Number).Select(usage => (usage.Key[..^OfClass.Length], usage.Value));
+
     private static Dictionary<string, Quantity> Of(V1DeviceRequest request) =>
         request.Exactly is { } exact
             ? Devices(exact.DeviceClassName, exact.AllocationMode, exact.Count)

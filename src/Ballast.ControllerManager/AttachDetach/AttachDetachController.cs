@@ -66,6 +66,7 @@ public sealed class AttachDetachController : IController
         // A pod may be seen before its claim and its volume are.
         claims.AddHandler(c => WakeUsers(c.Metadata.NamespaceProperty, c.Metadata.Name));
         volumes.AddHandler(WakeUsers, deleted: OnVolumeDeleted);
+        context.Informers.For<V1CSIDriver>().AddHandler(OnDriver, deleted: OnDriver);
         attachments.AddHandler(a => _loop.Queue.Add(a.Spec.NodeName), OnAnswer, OnDetached);
         _forced = context.Metrics.Counter(
             "attach_detach_controller_attachdetach_controller_forced_detaches",
@@ -160,6 +161,13 @@ public sealed class AttachDetachController : IController
         _loop.Queue.Add(attachment.Spec.NodeName);
         if (_volumes.Get("", attachment.Spec.Source?.PersistentVolumeName ?? "") is { } volume)
             WakeUsersOfDisk(volume);
+    }
+
+    /// <summary>It says whether its volumes need attaching at all.</summary>
+    private void OnDriver(V1CSIDriver driver)
+    {
+        foreach (var volume in _volumes.List().Where(v => v.Spec.Csi?.Driver == driver.Name()))
+            WakeUsers(volume);
     }
 
     private void OnVolumeDeleted(V1PersistentVolume volume)

@@ -34,7 +34,7 @@ internal sealed class ServiceStatuses(ControllerContext context)
         var written = await context.Client.Resources<V1Service>().UpdateStatusAsync(service with { Status = status }, cancel);
         if (assignment?.Addresses.Count > 0)
             context.Events.Event(service, EventType.Normal, "EnsuredLoadBalancer", $"Ensured load balancer at {condition!.Message}");
-        else if (had)
+        else if (had || (known?.Status == "True" && !AssignedAddresses.Of(service).Any())) // a change of type clears the addresses
             context.Events.Event(service, EventType.Normal, "DeletedLoadBalancer", $"Deleted load balancer at {known!.Message}");
         return ResourceVersions.Parse(written.ResourceVersion());
     }

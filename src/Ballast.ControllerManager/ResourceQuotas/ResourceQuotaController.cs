@@ -23,6 +23,7 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
     private readonly Informer<V1Service> _services;
     private readonly Informer<V1PersistentVolumeClaim> _claims;
     private readonly Informer<Resourcev1ResourceClaim> _devices;
+    private readonly Store<V1DeviceClass> _classes;
     private readonly ObjectCounts _others;
 
     public ResourceQuotaController(ControllerContext context)
@@ -32,6 +33,11 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
         _services = WakeOn<V1Service>(QuotasBeside, null, Batch);
         _claims = WakeOn<V1PersistentVolumeClaim>(QuotasBeside, null, Batch);
         _devices = WakeOn<Resourcev1ResourceClaim>(QuotasBeside, (_, _) => false, Batch);
+        _classes = WakeOn<V1DeviceClass>(
+            _ => Items.List().Where(q => q.Spec.Hard?.Keys.Any(ExtendedDeviceUsage.Tracks) == true).Select(q => ObjectKey.Of(q)),
+            null,
+            Batch
+        ).Store;
         _ = WakeOn<V1ResourceQuota>(q => [ObjectKey.Of(q)], (old, now) => !Json.Same(old.Status?.Used, now.Status?.Used), WriteTime);
         _others = new ObjectCounts(context, ns =>
         {
@@ -97,9 +103,9 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
             Queue.AddAfter(ObjectKey.Of(quota), settled);
             return;
         }
-        if (released.Exists(behind.ContainsKey))
+        if (released.Exists(behind.Contains))
         {
-            await Task.WhenAll(behind.Values.Distinct().Select(i => i.CatchUpAsync(cancel)))
+            await Task.WhenAll(behind.SelectMany(informers => informers).Distinct().Select(i => i.CatchUpAsync(cancel)))
                 .WaitAsync(ObjectCounts.Timeout, Context.Time, cancel);
             status.Used = await CountAsync(quota, hard.Keys, cancel);
         }
@@ -124,13 +130,10 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
         ];
 
     /// <summary>The informers that may not have seen everything that was charged to the quota, by the names that they count.</summary>
-    private async Task<Dictionary<string, IInformer>> BehindAsync(
-        V1ResourceQuota quota,
-        ICollection<string> names,
-        CancellationToken cancel
-    )
+    private async Task<ILookup<string, IInformer>> BehindAsync(V1ResourceQuota quota, ICollection<string> names, CancellationToken cancel)
     {
-        var behind = new Dictionary<string, IInformer>();
+        var behind = new List<(string Name, IInformer Informer)>();
+        var version = ResourceVersions.Parse(quota.Metadata.ResourceVersion);
         foreach (var name in names)
         {
             IInformer? informer =
@@ -140,10 +143,12 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
                 : DeviceUsage.Tracks(name) ? _devices
                 : ObjectCount.ResourceOf(name) is { } resource ? await _others.InformerAsync(resource, cancel)
                 : null;
-            if (informer?.HasReached(ResourceVersions.Parse(quota.Metadata.ResourceVersion)) == false)
-                behind[name] = informer;
+            if (informer?.HasReached(version) == false)
+                behind.Add((name, informer));
+            if (ExtendedDeviceUsage.Tracks(name) && !_devices.HasReached(version))
+                behind.Add((name, _devices));
         }
-        return behind;
+        return behind.ToLookup(one => one.Name, one => one.Informer);
     }
 
     /// <summary>Usage by quota resource name. Anything that cannot be counted now keeps its last value.</summary>
@@ -158,7 +163,12 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
             .Where(n => quota.Status?.Used?.ContainsKey(n) == true)
             .ToDictionary(n => n, n => Quantity.Parse(quota.Status.Used[n].ToString()));
         if (names.Any(PodUsage.Tracks))
-            Sum(used, names.Where(PodUsage.Tracks), _pods.Store.InNamespace(ns).Where(scopes.Has).Select(p => PodUsage.Of(p, Context.Now)));
+        {
+            var pods = _pods.Store.InNamespace(ns).Where(scopes.Has).Select(p => PodUsage.Of(p, Context.Now));
+            var claims = scopes.IsEmpty && names.Any(ExtendedDeviceUsage.Tracks) ? _devices.Store.InNamespace(ns) : [];
+            var extended = new ExtendedDeviceUsage(name => _classes.Get("", name), name => _pods.Store.Get(ns, name), claims);
+            Sum(used, names.Where(PodUsage.Tracks), pods.Concat(claims.Select(claim => extended.Of(claim, Context.Now))));
+        }
         if (names.Any(ClaimUsage.Tracks))
             Sum(used, names.Where(ClaimUsage.Tracks), _claims.Store.InNamespace(ns).Where(scopes.Has).Select(ClaimUsage.Of));
         if (names.Any(ServiceUsage.Tracks))

@@ -178,3 +178,20 @@ The servers agree on a storage version once the old one is gone:
   - until storageversions: [{status: {commonEncodingVersion: null}}]
   - delete leases/old:
   outcome: [until storageversions: [{status: {commonEncodingVersion: v2, conditions: [{status: "True"}]}}]]
+
+A quota of an extended resource counts the claims for its class, and the scheduler's claim for a pod only once:
+  once: true
+  onlyHere: the pod's status names its claim without the mappings
+  controllers: [resourcequota]
+  given:
+  - create deviceclasses/gpu: {spec: {extendedResourceName: example.com/gpu}}
+  - create pods/web as POD: {spec: {containers: [{name: app, resources: {requests: {example.com/gpu: "2"}}}]}}
+  - patch pods/web/status: {status: {extendedResourceClaimStatus: {resourceClaimName: real}}}
+  - create resourceclaims/real: &extended
+      metadata:
+        annotations: {resource.kubernetes.io/extended-resource-claim: "true"}
+        ownerReferences: [{apiVersion: v1, kind: Pod, name: web, uid: $POD, controller: true}]
+      spec: {devices: {requests: [{name: a, exactly: {deviceClassName: gpu, count: 2}}]}}
+  - create resourceclaims/copy: *extended
+  - create resourcequotas/all: {spec: {hard: {requests.example.com/gpu: "9", requests.deviceclass.resource.kubernetes.io/gpu: "9"}}}
+  outcome: [until resourcequotas/all: {status: {used: {requests.example.com/gpu: "4", requests.deviceclass.resource.kubernetes.io/gpu: "4"}}}]

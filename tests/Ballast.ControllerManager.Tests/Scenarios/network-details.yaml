@@ -118,3 +118,15 @@ A mirror has each address once, and follows Endpoints that are made anew:
   - create endpoints/db as SECOND: {subsets: [*subset, *subset]}
   outcome: [until endpointslices: [{metadata: {ownerReferences: [{uid: $SECOND}]}}]]
   reports: [endpoint_slice_mirroring_controller_endpoints_desired 1]
+
+A Service from before dual-stack has the family of its address:
+  once: true
+  onlyHere: an API server fills ipFamilies in
+  controllers: [endpoint, endpointslice]
+  given:
+  - create services/web: {spec: {selector: {app: web}, clusterIP: "fd02::5", ports: [port: 80]}}
+  - create pods/web: {metadata: {labels: {app: web}}, spec: {containers: [name: app]}}
+  - patch pods/web/status: {status: {podIP: "fd01::5"}}
+  outcome:
+  - until endpoints/web: {subsets: [notReadyAddresses: [ip: "fd01::5"]]}
+  - until endpointslices: [addressType: IPv6]

@@ -222,3 +222,19 @@ Two volumes that name one disk are attached to one node at a time:
   - delete pods/first: {gracePeriodSeconds: 0}
   outcome: [until volumeattachments: [*beside, {spec: {nodeName: b}}]]
   reports: [Warning FailedAttachVolume Multi-Attach error for volume "imported"]
+
+An attachment goes when its driver needs none any more:
+  once: true
+  controllers: [attachdetach]
+  given:
+  - *disk
+  - *data
+  - create nodes/a: *node
+  - create pods/first: {spec: {<<: *user, nodeName: a}}
+  steps:
+  - until volumeattachments: [{}]
+  - patch volumeattachments[]/status: {status: {attached: true}}
+  - until nodes/a: {status: {volumesAttached: [{}]}}
+  - create csidrivers/d: {spec: {attachRequired: false}}
+  outcome: [until volumeattachments: []]
+  onlyHere: upstream notices the driver only at its next periodic sync

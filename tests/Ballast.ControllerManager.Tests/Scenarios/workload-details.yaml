@@ -166,3 +166,13 @@ Pods that a success policy stops are not counted:
   - until jobs/work: {status: {ready: 3}}
   - patch pods[batch.kubernetes.io/job-completion-index=0]/status: {status: {phase: Succeeded}}
   outcome: [until jobs/work: {status: {succeeded: 1, failed: 0, completedIndexes: "0", conditions: [{type: Complete}]}}]
+
+A pod whose owner has the right uid but another name is not a replica:
+  once: true
+  controllers: [replicaset]
+  given:
+  - create replicasets/web as SET: {spec: {<<: *workload, replicas: 1}}
+  - create pods/stray:
+      metadata: {labels: {app: web}, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: other, uid: $SET, controller: true}]}
+      spec: {containers: [{name: app, image: app}]}
+  outcome: [until pods: [{}, {}]]
