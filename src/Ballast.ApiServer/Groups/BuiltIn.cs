@@ -73,6 +73,9 @@ internal static class BuiltIn
 
         public ResourceDefinition WithStatus() => definition.WithStatus(new StatusStrategy(definition.Strategy));
 
+        public ResourceDefinition WithStatus(Func<IResourceStrategy, StatusStrategy> fromMain) =>
+            definition.WithStatus(fromMain(definition.Strategy));
+
         /// <summary>A status that counts pods, and says which counts are parts of which.</summary>
         public ResourceDefinition WithStatus(string[] counts, params (string Part, string Whole, string Name)[] parts) =>
             definition.WithStatus(new CountsStatusStrategy(definition.Strategy, counts, parts));

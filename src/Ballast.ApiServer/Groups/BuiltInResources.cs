@@ -98,7 +98,7 @@ public static class BuiltInResources
             HorizontalPodAutoscalers.Definition(gates),
             CronJobs.Definition,
             Jobs.Definition,
-            CertificateSigningRequests.Definition with
+            CertificateSigningRequests.Definition(time) with
             {
                 Effects = options.Issuance,
             },

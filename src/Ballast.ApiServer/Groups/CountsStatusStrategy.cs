@@ -10,10 +10,10 @@ namespace Ballast.ApiServer.Groups;
 /// <param name="main">The kind's own strategy.</param>
 /// <param name="counts">The fields that count.</param>
 /// <param name="parts">A part, its whole, and how messages name the whole.</param>
-internal sealed class CountsStatusStrategy(IResourceStrategy main, string[] counts, params (string Part, string Whole, string Name)[] parts)
+internal class CountsStatusStrategy(IResourceStrategy main, string[] counts, params (string Part, string Whole, string Name)[] parts)
     : StatusStrategy(main)
 {
-    protected override void CheckUpdate(Field document, JsonObject old)
+    protected override void Check(Field document)
     {
         var status = document["status"];
         foreach (var count in counts)
@@ -23,7 +23,13 @@ internal sealed class CountsStatusStrategy(IResourceStrategy main, string[] coun
             if (status[part].Number > (status[whole].Number ?? 0))
                 status[part].Invalid($"cannot be greater than {name}");
         }
-        if (status["collisionCount"].Number is { } collisions && collisions < old.Long("status", "collisionCount"))
-            status["collisionCount"].Invalid("cannot be decremented");
+    }
+
+    protected override void CheckUpdate(Field document, JsonObject old)
+    {
+        base.CheckUpdate(document, old);
+        var collisions = document["status"]["collisionCount"].OrZero();
+        if (collisions.Number < old.Long("status", "collisionCount"))
+            collisions.Invalid("cannot be decremented");
     }
 }

@@ -10,7 +10,7 @@ namespace Ballast.ApiServer.Registry;
 /// <param name="Fields">An object that has one of them already may go on using all.</param>
 internal sealed record GatedFeature(string Gate, params GatedField[] Fields)
 {
-    /// <summary>Stands for the gate of what only an earlier version of Kubernetes allows.</summary>
+    /// <summary>Stands for the gate of what only an earlier version allows. An object that has it can be restored.</summary>
     public const string NoGate = "";
 
     /// <summary>Refuses the changes that only the gate allows.</summary>
@@ -63,6 +63,8 @@ internal sealed class DisabledFeatures(GatedFeature[] features)
             return errors;
         foreach (var feature in features)
         {
+            if (feature.Gate == GatedFeature.NoGate && request.Restoration is not null)
+                continue;
             if (feature.IsNeverKept && feature.IsUsedIn(old))
                 Remove(UsesOf(feature, old!));
             if (feature.CheckUpdate is not null || (feature.IsUsedIn(document) && !feature.IsUsedIn(old)))

@@ -65,11 +65,18 @@ internal sealed class FieldOwnership(ResourceDefinition definition, IResourceCat
             "" => definition.Subresources.ContainsKey("status") ? Status : FieldSet.Empty,
             "status" => schema
                 .Properties.Keys.Where(field => field is not ("status" or "metadata"))
-                .Aggregate(IsCustom(definition) ? Metadata : FieldSet.Empty, (set, field) => set.Union(FieldSet.Of(field))),
+                .Aggregate(IsCustom(definition) ? Metadata : KeptMetadata(definition), (set, field) => set.Union(FieldSet.Of(field))),
             // Parts of a pod's spec.
             "resize" or "ephemeralcontainers" => Status.Union(Metadata),
+            "approval" => FieldSet.Of("spec").Union(FieldSet.Of("status", "certificate")),
+            "finalize" => Status,
             _ => FieldSet.Empty,
         };
+
+    private static FieldSet KeptMetadata(ResourceDefinition definition) =>
+        definition.Subresources.GetValueOrDefault("status")?.Handler is FieldSubresource { Strategy: StatusStrategy status }
+            ? status.KeptMetadata.Aggregate(FieldSet.Empty, (set, field) => set.Union(FieldSet.Of("metadata", field)))
+            : FieldSet.Empty;
 
     private bool Serves(string apiVersion) =>
         definition.Versions.Any(v => new GroupVersion(definition.Group, v.Name).ToString() == apiVersion);

@@ -145,7 +145,7 @@ internal static class MetadataValidation
         }
     }
 
-    private static bool LacksDomain(string finalizer) =>
+    public static bool LacksDomain(string finalizer) =>
         finalizer is not ("kubernetes" or Deletion.OrphanFinalizer or Deletion.ForegroundFinalizer)
         && !finalizer.Contains('/', StringComparison.Ordinal);
 

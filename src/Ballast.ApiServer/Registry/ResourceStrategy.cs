@@ -30,6 +30,8 @@ internal class ResourceStrategy : IResourceStrategy
 
     public virtual TimeSpan? TimeToLive => null;
 
+    protected virtual bool WarnsOnEveryUpdate => false;
+
     public virtual void BringUpToDate(JsonObject stored) { }
 
     public virtual void Default(JsonObject document) { }
@@ -60,7 +62,7 @@ internal class ResourceStrategy : IResourceStrategy
         Field.Collect(document, field => CheckUpdate(field, old));
 
     public virtual IEnumerable<string> Warnings(JsonObject document, JsonObject? old) =>
-        old is null || document.Generation != old.Generation
+        old is null || WarnsOnEveryUpdate || document.Generation != old.Generation
             ? Warn(new(document, FieldPath.Root, FieldErrors.Collect([]))).Take(MostWarnings)
             : [];
 

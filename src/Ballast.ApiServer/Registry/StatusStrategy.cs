@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Registry;
@@ -6,6 +7,8 @@ namespace Ballast.ApiServer.Registry;
 /// <summary>The strategy of a <c>status</c> subresource: everything but status and metadata stays as it was.</summary>
 internal class StatusStrategy : ResourceStrategy
 {
+    public static readonly string[] AllMetadata = ["labels", "annotations", "ownerReferences", "finalizers"];
+
     private readonly IResourceStrategy _main;
 
     /// <param name="main">The resource's own strategy, for defaults and generation.</param>
@@ -16,6 +19,9 @@ internal class StatusStrategy : ResourceStrategy
         AllowUnconditionalUpdate = main.AllowUnconditionalUpdate;
     }
 
+    /// <summary>The fields of the metadata that stay as they were, too.</summary>
+    public virtual IReadOnlyList<string> KeptMetadata { get; init; } = [];
+
     public override void Default(JsonObject document) => _main.Default(document);
 
     public override void PrepareForUpdate(JsonObject document, JsonObject old)
@@ -25,9 +31,12 @@ internal class StatusStrategy : ResourceStrategy
             if (field is not ("status" or "metadata" or "apiVersion" or "kind"))
                 document.CarryOver(field, old);
         }
+        foreach (var field in KeptMetadata)
+            document.Metadata.CarryOver(field, old.Metadata);
     }
 
     public override bool HoldsBackDeletion(JsonObject document) => _main.HoldsBackDeletion(document);
 
-    protected override void CheckUpdate(Field document, JsonObject old) { }
+    /// <summary>Rules for the status itself belong in <c>Check</c>, which is ratcheted. An override adds those for its changes.</summary>
+    protected override void CheckUpdate(Field document, JsonObject old) => document.Ratcheted(old, Check);
 }

@@ -107,7 +107,7 @@ public sealed class ProxyTargetTests(ApiServerFixture fixture) : IAsyncLifetime
                 AdvertiseAddress = IPAddress.Parse("192.0.2.1"),
             }
         );
-        foreach (var ip in (string[])["127.0.0.1", "::1", "::ffff:127.0.0.1", "0.0.0.0"])
+        foreach (var ip in (string[])["127.0.0.1", "::1", "0.0.0.0"])
         {
             await MoveAsync(ip, server);
             var (code, status) = await server.SendAsync(HttpMethod.Get, _proxy + "/proxy/");

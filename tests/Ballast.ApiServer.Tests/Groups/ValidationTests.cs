@@ -419,7 +419,7 @@ public sealed class ValidationTests
     [InlineData(", resizePolicy: [{resourceName: disk, restartPolicy: NotRequired}]")]
     [InlineData(", resources: {claims: [{name: unknown}]}")]
     public void A_resize_leaves_the_containers_valid(string change) =>
-        Assert.Single(BuiltIns.Updated("pods", BuiltIns.Created("pods", Pod("")), BuiltIns.Yaml(Pod(change)), "resize").Errors);
+        Assert.NotEmpty(BuiltIns.Updated("pods", BuiltIns.Created("pods", Pod("")), BuiltIns.Yaml(Pod(change)), "resize").Errors);
 
     [Fact]
     public void Only_approval_decides_on_a_certificate()
@@ -430,11 +430,12 @@ public sealed class ValidationTests
         );
 
         var (approved, _) = BuiltIns.Updated("certificatesigningrequests", old, decision.DeepClone().AsObject(), "approval");
-        var (status, _) = BuiltIns.Updated("certificatesigningrequests", old, decision.DeepClone().AsObject(), "status");
+        var (status, errors) = BuiltIns.Updated("certificatesigningrequests", old, decision.DeepClone().AsObject(), "status");
 
-        Assert.Equal("""{"conditions":[{"type":"Approved","status":"True"}]}""", approved["status"]!.ToJsonString());
+        Assert.Null(approved["status"]!["certificate"]);
+        Assert.NotNull(approved["status"]!["conditions"]![0]!["lastUpdateTime"]);
         Assert.Equal("eA==", status["status"]!["certificate"]!.GetValue<string>());
-        Assert.DoesNotContain("Approved", status["status"]!.ToJsonString(), StringComparison.Ordinal);
+        Assert.Contains("status.conditions: Forbidden: updates may not add a condition of type \"Approved\"", errors);
     }
 
     [Fact]

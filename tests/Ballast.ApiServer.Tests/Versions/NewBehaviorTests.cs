@@ -111,7 +111,7 @@ public sealed class NewBehaviorTests(TwoVersions servers) : IClassFixture<TwoVer
               initContainers:
               - {name: i, image: i, resources: {requests: {cpu: SIZE} }, resizePolicy: [{resourceName: cpu, restartPolicy: {{policy}} }]}
             """;
-        var (_, path) = await servers.New.CreateAsync("pods", spec.Replace("SIZE", "1"));
+        var (_, path) = await servers.New.CreateAsync("pods", spec.Replace("SIZE", "1").Replace(policy, "NotRequired"));
 
         Assert.Equal(verdict, (await servers.New.PatchAsync($"{path}/resize", spec.Replace("SIZE", "2"))).Verdict);
     }

@@ -5,7 +5,7 @@ using Ballast.ApiMachinery.Objects;
 namespace Ballast.Testing.Api;
 
 /// <summary>The two standard patches, for well-formed input.</summary>
-internal static class ApiPatches
+public static class ApiPatches
 {
     public static JsonNode? Merge(JsonNode? target, JsonNode? patch)
     {

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Ballast.Testing.Scenarios;
 
 /// <summary>Compares an object with the part of it that a scenario cares about.</summary>
-internal static class Pattern
+public static class Pattern
 {
     /// <summary>
     /// Null matches what is absent, as do 0, false and an empty list. A text that ends in <c>*</c> is a prefix. Each item of a list must

@@ -3,6 +3,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
+using Microsoft.IdentityModel.JsonWebTokens;
 
 namespace Ballast.ApiServer.Authentication.ServiceAccounts;
 
@@ -25,7 +26,7 @@ internal sealed class TokenRequestSubresource(
     public async Task<JsonObject> CreateAsync(ResourceRequest request, JsonObject body, CancellationToken cancel)
     {
         var account = await GetAsync("serviceaccounts", request.Namespace, request.Name, cancel);
-        CheckNames(request, body);
+        Identify(body, account);
         var spec = body.ObjectAt("spec");
         if (spec.Remove("attestations"))
             request.Warnings.Add("spec.attestations: dropped, because the feature gate APIServerWebhookAuthenticationToken is off");
@@ -64,19 +65,28 @@ internal sealed class TokenRequestSubresource(
             ),
             ["expirationTimestamp"] = KubernetesTime.Format(time.GetUtcNow() + asked),
         };
+        request.AuditAnnotations?.Add(
+            "authentication.kubernetes.io/issued-credential-id",
+            $"JTI={new JsonWebToken(body.Text("status", "token")).Id}"
+        );
         return body;
     }
 
-    private static void CheckNames(ResourceRequest request, JsonObject body)
+    /// <summary>With the uid, a client gets no token of an account that has been deleted and created again.</summary>
+    private static void Identify(JsonObject body, JsonObject account)
     {
-        if (body.Name.Length == 0)
-            body.Name = request.Name;
-        else if (body.Name != request.Name)
-            throw StatusException.BadRequest($"the name of the object ({body.Name}) does not match the name on the URL ({request.Name})");
-        if (body.Namespace.Length == 0)
-            body.Namespace = request.Namespace;
-        else if (body.Namespace != request.Namespace)
+        if (body.Namespace.Length > 0 && body.Namespace != account.Namespace)
             throw StatusException.BadRequest("the namespace of the provided object does not match the namespace sent on the request");
+        if (body.Name.Length > 0 && body.Name != account.Name)
+            throw Invalid(FieldError.Invalid(FieldPath.Of("metadata.name"), body.Name, "must match the service account name if specified"));
+        if (body.Uid.Length > 0 && body.Uid != account.Uid)
+            throw StatusException.Conflict(
+                new("authentication.k8s.io", "TokenRequest"),
+                account.Name,
+                $"the UID in the token request ({body.Uid}) does not match the UID of the service account ({account.Uid})"
+            );
+        foreach (var field in (ReadOnlySpan<string>)["name", "namespace", "uid"])
+            body.Metadata.CarryOver(field, account.Metadata);
     }
 
     private void ApplyDefaults(JsonObject spec)
@@ -94,10 +104,10 @@ internal sealed class TokenRequestSubresource(
             throw Invalid(FieldError.Invalid(path, seconds, "may not specify a duration less than 10 minutes"));
         if (seconds > MaxSeconds)
             throw Invalid(FieldError.Invalid(path, seconds, "may not specify a duration larger than 2^32 seconds"));
-
-        static StatusException Invalid(FieldError error) =>
-            StatusException.Invalid(new GroupKind("authentication.k8s.io", "TokenRequest"), "", [error]);
     }
+
+    private static StatusException Invalid(FieldError error) =>
+        StatusException.Invalid(new GroupKind("authentication.k8s.io", "TokenRequest"), "", [error]);
 
     private async Task<ServiceAccountIdentity> BindAsync(ServiceAccountIdentity identity, JsonObject? reference, CancellationToken cancel)
     {

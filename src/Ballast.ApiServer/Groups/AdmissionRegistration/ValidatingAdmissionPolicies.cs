@@ -24,5 +24,5 @@ internal static class ValidatingAdmissionPolicies
                 ]
             )
             .WithCategory("api-extensions")
-            .WithStatus();
+            .WithStatus(main => new PolicyStatusStrategy(main));
 }

@@ -24,7 +24,7 @@ internal static class ApiServices
             )
             .WithCategory("api-extensions")
             .StoredUnder("apiregistration.k8s.io/apiservices")
-            .WithStatus();
+            .WithStatus(main => new ApiServiceStatusStrategy(main));
 
     private static string Available(JsonObject service)
     {

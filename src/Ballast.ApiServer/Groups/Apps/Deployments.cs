@@ -27,7 +27,8 @@ internal static class Deployments
             )
             .WithShortNames("deploy")
             .InCategoryAll()
-            .WithStatus(
+            .WithStatus(main => new CountsStatusStrategy(
+                main,
                 [
                     "observedGeneration",
                     "replicas",
@@ -35,6 +36,7 @@ internal static class Deployments
                     "readyReplicas",
                     "availableReplicas",
                     "unavailableReplicas",
+                    "terminatingReplicas",
                     "collisionCount",
                 ],
                 ("updatedReplicas", "replicas", "status.replicas"),
@@ -42,5 +44,8 @@ internal static class Deployments
                 ("availableReplicas", "replicas", "status.replicas"),
                 ("availableReplicas", "readyReplicas", "readyReplicas")
             )
+            {
+                KeptMetadata = ["labels"],
+            })
             .WithScale(new WorkloadScale(o => Cells.SelectorText(o.Object("spec", "selector"))));
 }

@@ -26,7 +26,7 @@ internal static class ReplicaSets
             .WithShortNames("rs")
             .InCategoryAll()
             .WithStatus(
-                ["replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas", "observedGeneration"],
+                ["replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas", "terminatingReplicas", "observedGeneration"],
                 ("fullyLabeledReplicas", "replicas", "status.replicas"),
                 ("readyReplicas", "replicas", "status.replicas"),
                 ("availableReplicas", "replicas", "status.replicas"),

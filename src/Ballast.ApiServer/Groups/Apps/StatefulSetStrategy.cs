@@ -84,7 +84,7 @@ internal sealed class StatefulSetStrategy : ResourceStrategy
 
     protected override void CheckUpdate(Field document, JsonObject old)
     {
-        Check(document);
+        document.Ratcheted(old, Check);
         var (now, before) = (Fixed(document["spec"].Object), Fixed(old.Object("spec")));
         if (!JsonNode.DeepEquals(now, before))
         {
@@ -125,8 +125,8 @@ internal sealed class StatefulSetStrategy : ResourceStrategy
     /// <summary>Claim templates count as volumes and shadow the pod template's volumes of the same name.</summary>
     private static void CheckSelectorAndTemplate(Field spec)
     {
-        var claims = spec["volumeClaimTemplates"].Items.Select(c => c["metadata"]["name"].Text).ToList();
-        if (claims.Count == 0 || spec["template"].Object is null)
+        var claims = spec["volumeClaimTemplates"].Items.Select(c => c["metadata"]["name"].Text).ToHashSet();
+        if (spec["template"].Object is null)
         {
             WorkloadValidation.CheckSelectorAndTemplate(spec, "StatefulSet", "statefulset");
             return;
@@ -134,7 +134,11 @@ internal sealed class StatefulSetStrategy : ResourceStrategy
         var withClaims = spec.Object!.DeepClone().AsObject();
         var podSpec = withClaims["template"]!.AsObject().ObjectAt("spec");
         var volumes = podSpec["volumes"]?.DeepClone() as JsonArray ?? [];
-        foreach (var claim in claims.Where(c => volumes.OfType<JsonObject>().All(v => v.Text("name") != c)))
+        // The controller replaces these too.
+        podSpec.Remove("hostname");
+        podSpec.Remove("subdomain");
+        volumes.RemoveAll(volume => claims.Contains((volume as JsonObject).Text("name")));
+        foreach (var claim in claims)
             volumes.Add(
                 (JsonNode)
                     new JsonObject

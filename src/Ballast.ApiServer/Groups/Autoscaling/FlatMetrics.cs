@@ -26,6 +26,9 @@ internal static class FlatMetrics
         foreach (var (source, fields) in SourcesIn(metrics, amount))
         {
             var flat = source.DeepClone().AsObject();
+            // Go's type always has a value, also beside an average.
+            if (flat.Has("averageValue") && flat[$"{amount}Value"]?.ToString() == "0")
+                flat.Remove($"{amount}Value");
             source.Clear();
             foreach (var (name, path) in fields.Where(f => flat.Has(f.Name)))
                 (path is [var parent, _] ? source.ObjectAt(parent) : source)[path[^1]] = flat[name]!.DeepClone();

@@ -16,8 +16,8 @@ internal sealed class JobStrategy : ResourceStrategy
     /// <summary>The labels that jobs got from their templates. Equal labels that a client sent do not gain the generated ones.</summary>
     private static readonly ConditionalWeakTable<JsonNode, JsonObject> InheritedLabels = [];
 
-    /// <summary>The template fields that are mutable while a job is suspended, beside its containers' resources.</summary>
-    private static readonly string[] Placement = ["affinity", "nodeSelector", "tolerations", "schedulingGates"];
+    /// <summary>The template fields that are mutable while a job is suspended, beside its nodes and its containers' resources.</summary>
+    private static readonly string[] Placement = ["tolerations", "schedulingGates"];
 
     public JobStrategy() => DefaultPropagationPolicy = "Orphan";
 
@@ -149,6 +149,7 @@ internal sealed class JobStrategy : ResourceStrategy
         var now = template.Object?.DeepClone().AsObject() ?? [];
         if (IsAtRest(old) && now.Object("spec") is { } spec && before.Object("spec") is { } specBefore)
         {
+            NodeChoice.CarryOver(spec, specBefore);
             foreach (var field in Placement)
                 spec.CarryOver(field, specBefore);
             foreach (var list in (ReadOnlySpan<string>)["containers", "initContainers"])

@@ -28,7 +28,7 @@ internal static class Jobs
                 ]
             )
             .InCategoryAll()
-            .WithStatus(["active", "succeeded", "failed", "ready", "terminating"])
+            .WithStatus(main => new JobStatusStrategy(main))
             .WithSelectableFields(("status.successful", d => (d.Long("status", "succeeded") ?? 0).ToString(CultureInfo.InvariantCulture)));
 
     private static string Status(JsonObject job)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups.Batch;
@@ -26,46 +25,14 @@ internal static class SuccessPolicyValidation
         if (indexes.IsPresent)
         {
             indexes.MaxLength(MaxIndexesLength);
-            if (ReadIndexes(indexes.Text, completions, out named) is { } problem)
+            if (CompletionIndexes.Read(indexes.Text, completions, out var ranges) is { } problem)
                 indexes.Invalid($"error parsing succeededIndexes: {problem}");
+            named = ranges.Sum(range => range.Last - range.First + 1);
         }
         count.NonNegative();
         if (count.Number > completions)
             count.Invalid($"must be less than or equal to {completions} (the number of specified completions)");
         if (indexes.IsPresent && count.Number > named)
             count.Invalid($"must be less than or equal to {named} (the number of indexes in the specified succeededIndexes field)");
-    }
-
-    /// <summary>Reads <c>1,3-5</c>. Returns what is wrong with it, or null.</summary>
-    private static string? ReadIndexes(string text, long completions, out long total)
-    {
-        total = 0;
-        if (text.Length == 0)
-            return null;
-        long? last = null;
-        foreach (var interval in text.Split(','))
-        {
-            var ends = interval.Split('-');
-            if (ends.Length > 2)
-                return $"the fragment \"{interval}\" violates the requirement that an index interval can have at most two parts "
-                    + "separated by '-'";
-            if (ReadIndex(ends[0], completions, out var first) is { } firstProblem)
-                return firstProblem;
-            if (ReadIndex(ends[^1], completions, out var end) is { } endProblem)
-                return endProblem;
-            if (ends.Length == 2 && first >= end)
-                return $"non-increasing order, previous: {first}, current: {end}";
-            if (last >= first)
-                return $"non-increasing order, previous: {last}, current: {first}";
-            (last, total) = (end, total + end - first + 1);
-        }
-        return null;
-    }
-
-    private static string? ReadIndex(string text, long completions, out long index)
-    {
-        if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out index))
-            return $"cannot convert string to integer for index: \"{text}\"";
-        return index >= completions ? $"too large index: \"{text}\"" : null;
     }
 }

@@ -106,10 +106,17 @@ internal static class CertificateConditions
 {
     public static bool IsDecision(JsonObject condition) => condition.Text("type") is "Approved" or "Denied";
 
-    public static JsonArray? Of(JsonObject document, Func<JsonObject, bool> which) =>
-        document.Objects("status", "conditions").Where(which).ToList() is { Count: > 0 } found
-            ? [.. found.Select(c => c.DeepClone())]
-            : null;
+    /// <summary>Requests are cleaned up by these times, which many approvers leave out.</summary>
+    public static void SetTimes(JsonObject document, JsonObject old, DateTimeOffset now)
+    {
+        var since = old.Objects("status", "conditions").ToLookup(c => (c.Text("type"), c.Text("status")), c => c["lastTransitionTime"]);
+        foreach (var condition in document.Objects("status", "conditions"))
+        {
+            var kept = since[(condition.Text("type"), condition.Text("status"))].FirstOrDefault();
+            condition["lastUpdateTime"] ??= KubernetesTime.Format(now);
+            condition["lastTransitionTime"] ??= kept?.DeepClone() ?? KubernetesTime.Format(now);
+        }
+    }
 
     public static void Check(Field document, JsonObject old)
     {
@@ -165,38 +172,42 @@ internal static class CertificateConditions
 }
 
 /// <summary>Approves or denies: adds those conditions, and touches nothing else.</summary>
-internal sealed class CertificateApprovalStrategy(CertificateSigningRequestStrategy main) : StatusStrategy(main)
+internal sealed class CertificateApprovalStrategy(CertificateSigningRequestStrategy main, TimeProvider time) : StatusStrategy(main)
 {
     public override void PrepareForUpdate(JsonObject document, JsonObject old)
     {
         base.PrepareForUpdate(document, old);
         var conditions = document.Node("status", "conditions")?.DeepClone();
         document.CarryOver("status", old);
-        if (conditions is not null)
-            document.ObjectAt("status")["conditions"] = conditions;
+        document.ObjectAt("status")["conditions"] = conditions ?? new JsonArray();
+        CertificateConditions.SetTimes(document, old, time.GetUtcNow());
     }
 
     protected override void CheckUpdate(Field document, JsonObject old) => CertificateConditions.Check(document, old);
 }
 
 /// <summary>Sets the certificate or the failure. The approval decision is unchanged.</summary>
-internal sealed class CertificateStatusStrategy(CertificateSigningRequestStrategy main) : StatusStrategy(main)
+internal sealed class CertificateStatusStrategy(CertificateSigningRequestStrategy main, TimeProvider time) : StatusStrategy(main)
 {
     public override void PrepareForUpdate(JsonObject document, JsonObject old)
     {
         base.PrepareForUpdate(document, old);
-        var decided = CertificateConditions.Of(old, CertificateConditions.IsDecision) ?? [];
-        foreach (var other in CertificateConditions.Of(document, c => !CertificateConditions.IsDecision(c)) ?? [])
-            decided.Add(other?.DeepClone());
-        if (decided.Count > 0)
-            document.ObjectAt("status")["conditions"] = decided;
-        else
-            document.Object("status")?.Remove("conditions");
+        foreach (var decision in old.Objects("status", "conditions").Where(CertificateConditions.IsDecision))
+        {
+            if (document.Condition(decision.Text("type")) is { Parent: JsonArray conditions } sent)
+                conditions[conditions.IndexOf(sent)] = decision.DeepClone();
+        }
+        CertificateConditions.SetTimes(document, old, time.GetUtcNow());
     }
 
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         CertificateConditions.Check(document, old);
+        foreach (var type in (ReadOnlySpan<string>)["Approved", "Denied"])
+        {
+            if (document.Object!.Condition(type) is not null && old.Condition(type) is null)
+                document["status"]["conditions"].Forbidden($"updates may not add a condition of type \"{type}\"");
+        }
         var certificate = document["status"]["certificate"];
         var issued = old.Text("status", "certificate");
         if (certificate.Text == issued)

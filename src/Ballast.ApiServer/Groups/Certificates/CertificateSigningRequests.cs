@@ -6,9 +6,7 @@ namespace Ballast.ApiServer.Groups.Certificates;
 
 internal static class CertificateSigningRequests
 {
-    public static ResourceDefinition Definition { get; } = Define();
-
-    private static ResourceDefinition Define()
+    public static ResourceDefinition Definition(TimeProvider time)
     {
         var strategy = new CertificateSigningRequestStrategy { HasStatus = true };
         return BuiltIn
@@ -31,8 +29,8 @@ internal static class CertificateSigningRequests
                 ]
             )
             .WithShortNames("csr")
-            .WithStatus(new CertificateStatusStrategy(strategy))
-            .WithFields("approval", new CertificateApprovalStrategy(strategy))
+            .WithStatus(new CertificateStatusStrategy(strategy, time))
+            .WithFields("approval", new CertificateApprovalStrategy(strategy, time))
             .WithSelectableFields(("spec.signerName", d => d.Text("spec", "signerName")));
     }
 

@@ -55,6 +55,12 @@ internal sealed class NamespaceStrategy : ResourceStrategy
 /// <summary>The phase must be consistent with the deletion state.</summary>
 internal sealed class NamespaceStatusStrategy(NamespaceStrategy main) : StatusStrategy(main)
 {
+    public override void Default(JsonObject document)
+    {
+        base.Default(document);
+        document.ObjectAt("status").SetDefault("phase", "Active");
+    }
+
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         var phase = document["status"]["phase"].At(FieldPath.Of("status.Phase"));
@@ -68,13 +74,21 @@ internal sealed class NamespaceStatusStrategy(NamespaceStrategy main) : StatusSt
 /// <summary>Takes finalizers out of the spec: the one way to change it.</summary>
 internal sealed class NamespaceFinalizeStrategy(NamespaceStrategy main) : ResourceStrategy
 {
+    public override void Default(JsonObject document) => main.Default(document);
+
     public override void PrepareForUpdate(JsonObject document, JsonObject old) => document.CarryOver("status", old);
 
     public override bool HoldsBackDeletion(JsonObject document) => main.HoldsBackDeletion(document);
 
-    protected override void CheckUpdate(Field document, JsonObject old)
+    protected override void Check(Field document)
     {
         foreach (var finalizer in document["spec"]["finalizers"].Items)
+        {
             finalizer.QualifiedName();
+            if (MetadataValidation.LacksDomain(finalizer.Text))
+                finalizer.Invalid("name is neither a standard finalizer name nor is it fully qualified");
+        }
     }
+
+    protected override void CheckUpdate(Field document, JsonObject old) => document.Ratcheted(old, Check);
 }

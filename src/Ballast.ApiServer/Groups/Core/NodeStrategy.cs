@@ -28,7 +28,7 @@ internal sealed class NodeStrategy : ResourceStrategy
     protected override void Check(Field document)
     {
         CheckSpec(document["spec"]);
-        NodeStatusStrategy.CheckAddresses(document["status"]["addresses"]);
+        NodeStatusStrategy.CheckStatus(document["status"]);
     }
 
     protected override void CheckUpdate(Field document, JsonObject old)

@@ -146,16 +146,3 @@ internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
         }
     }
 }
-
-/// <summary>Claim status updates from the binder and the resizer.</summary>
-internal sealed class PersistentVolumeClaimStatusStrategy(PersistentVolumeClaimStrategy main) : StatusStrategy(main)
-{
-    protected override void CheckUpdate(Field document, JsonObject old)
-    {
-        foreach (var amounts in (ReadOnlySpan<string>)["capacity", "allocatedResources"])
-        {
-            foreach (var (_, quantity) in document["status"][amounts].Entries)
-                quantity.NonNegativeQuantity();
-        }
-    }
-}

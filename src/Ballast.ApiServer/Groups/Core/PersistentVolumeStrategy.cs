@@ -58,6 +58,12 @@ internal sealed class PersistentVolumeStatusStrategy(TimeProvider time) : Status
 {
     private const string Transition = "lastPhaseTransitionTime";
 
+    public override void Default(JsonObject document)
+    {
+        base.Default(document);
+        document.ObjectAt("status").SetDefault("phase", "Pending");
+    }
+
     public override void PrepareForUpdate(JsonObject document, JsonObject old)
     {
         base.PrepareForUpdate(document, old);

@@ -27,7 +27,7 @@ internal static class ResourceQuotas
                 ]
             )
             .WithShortNames("quota")
-            .WithStatus();
+            .WithStatus(main => new ResourceQuotaStatusStrategy(main));
 
     private static string Used(JsonObject quota, bool limits) =>
         string.Join(

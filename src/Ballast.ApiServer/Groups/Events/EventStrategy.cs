@@ -21,6 +21,10 @@ internal sealed class EventStrategy : ResourceStrategy
 
     public override TimeSpan? TimeToLive { get; }
 
+    /// <summary>Older recorders name an event after its object, whose name may have colons or be long.</summary>
+    public override IEnumerable<string> ValidateName(string name, bool isPrefix) =>
+        _newApi ? base.ValidateName(name, isPrefix) : NameRules.PathSegment(name, isPrefix);
+
     protected override void Check(Field document)
     {
         CheckNamespace(document);

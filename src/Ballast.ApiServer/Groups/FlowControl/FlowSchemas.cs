@@ -27,5 +27,5 @@ internal static class FlowSchemas
                     ),
                 ]
             )
-            .WithStatus();
+            .WithStatus(main => new FlowControlStatusStrategy(main));
 }

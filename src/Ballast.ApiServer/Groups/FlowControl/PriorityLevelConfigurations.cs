@@ -27,7 +27,7 @@ internal static class PriorityLevelConfigurations
                     Column.Age,
                 ]
             )
-            .WithStatus();
+            .WithStatus(main => new FlowControlStatusStrategy(main));
 
     private static Column Cell(string title, string doc, Func<JsonObject, JsonNode?> read) =>
         new(title, "string", doc, (d, _) => read(d) is { } number ? number.DeepClone() : Cells.None);

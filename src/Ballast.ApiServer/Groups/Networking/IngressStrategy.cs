@@ -118,18 +118,3 @@ internal sealed class IngressStrategy : ResourceStrategy
         }
     }
 }
-
-/// <summary>Where an ingress can be reached, as its controller says.</summary>
-internal sealed class IngressStatusStrategy(IngressStrategy main) : StatusStrategy(main)
-{
-    protected override void CheckUpdate(Field document, JsonObject old)
-    {
-        foreach (var ingress in document["status"]["loadBalancer"]["ingress"].Items)
-        {
-            ingress["ip"].Ip();
-            ingress["hostname"].DnsSubdomain();
-            if (FieldFormats.IsIp(ingress["hostname"].Text))
-                ingress["hostname"].Invalid("must be a DNS name, not an IP address");
-        }
-    }
-}

@@ -28,7 +28,7 @@ internal static class Ingresses
             )
             .WithShortNames("ing")
             .StoredUnder("ingress")
-            .WithStatus(new IngressStatusStrategy(Strategy)) with
+            .WithStatus(new LoadBalancerStatusStrategy(Strategy)) with
         {
             Singular = "ingress",
         };

@@ -14,5 +14,5 @@ internal static class ServiceCidrs
                 new ServiceCidrStrategy { HasStatus = true },
                 [Column.ObjectName, Column.Text("CIDRs", "spec.cidrs", d => string.Join(',', d.Strings("spec", "cidrs"))), Column.Age]
             )
-            .WithStatus();
+            .WithStatus(main => new StatusStrategy(main) { KeptMetadata = StatusStrategy.AllMetadata });
 }

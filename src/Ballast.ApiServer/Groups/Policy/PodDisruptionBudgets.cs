@@ -28,7 +28,7 @@ internal static class PodDisruptionBudgets
                 ]
             )
             .WithShortNames("pdb")
-            .WithStatus(["disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"]);
+            .WithStatus(main => new PodDisruptionBudgetStatusStrategy(main));
 
     private static string OrNotAvailable(JsonNode? value) => value is null ? "N/A" : Cells.Scalar(value);
 }

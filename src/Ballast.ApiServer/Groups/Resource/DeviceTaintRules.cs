@@ -33,7 +33,7 @@ internal static class DeviceTaintRules
                     Column.Age,
                 ]
             )
-            .WithStatus(new ConditionsStatusStrategy(strategy));
+            .WithStatus(new ReportStrategy(strategy));
     }
 
     private sealed class Strategy(TimeProvider time) : ResourceStrategy
@@ -61,6 +61,15 @@ internal static class DeviceTaintRules
             if (selector["device"].IsPresent)
                 selector["device"].RequiredLabel();
             DeviceTaints.Check(document["spec"]["taint"]);
+        }
+    }
+
+    private sealed class ReportStrategy(IResourceStrategy main) : ConditionsStatusStrategy(main)
+    {
+        protected override void Check(Field document)
+        {
+            base.Check(document);
+            document["status"]["conditions"].MaxItems(8);
         }
     }
 }

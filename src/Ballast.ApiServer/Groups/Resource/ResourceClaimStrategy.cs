@@ -24,8 +24,19 @@ internal sealed class ResourceClaimStatusStrategy(ResourceClaimStrategy main) : 
     private const int MaxConsumers = 256;
     private const int MaxResults = 32;
 
+    public override IReadOnlyList<string> KeptMetadata => AllMetadata;
+
+    public override void PrepareForUpdate(JsonObject document, JsonObject old)
+    {
+        base.PrepareForUpdate(document, old);
+        DeviceStatuses.DropDeallocated(document.Object("status"), old.Object("status"));
+    }
+
+    protected override void Check(Field document) => DeviceStatuses.Check(document["status"]);
+
     protected override void CheckUpdate(Field document, JsonObject old)
     {
+        base.CheckUpdate(document, old);
         var (status, before) = (document["status"], old.Object("status"));
         CheckConsumers(status, before, document.Object!.IsBeingDeleted);
         var allocation = status["allocation"];
@@ -63,6 +74,8 @@ internal sealed class ResourceClaimStatusStrategy(ResourceClaimStrategy main) : 
             result["driver"].DriverName();
             result["pool"].PoolName();
             result["device"].RequiredLabel();
+            if (result["shareID"] is { IsPresent: true } share && !(Guid.TryParse(share.Text, out var id) && $"{id}" == share.Text))
+                share.Invalid("must be a lowercase UUID in 8-4-4-4-12 format");
         }
         foreach (var config in allocation["devices"]["config"].Items)
         {

@@ -55,7 +55,7 @@ internal static class ResourceFormats
             field.Invalid("a fully qualified name must be a domain and a name separated by a slash");
     }
 
-    /// <summary>Driver-specific parameters: an object of at most 10 KiB.</summary>
+    /// <summary>Driver-specific parameters.</summary>
     public static void OpaqueConfig(this Field config)
     {
         var opaque = config["opaque"];
@@ -65,13 +65,18 @@ internal static class ResourceFormats
             return;
         }
         opaque["driver"].DriverName();
-        var parameters = opaque["parameters"];
+        opaque["parameters"].DriverData();
+    }
+
+    /// <summary>A required object of at most 10 KiB.</summary>
+    public static void DriverData(this Field parameters)
+    {
         if (!parameters.IsPresent)
             parameters.Missing();
         else if (parameters.Value!.ToJsonString().Length > MaxParametersBytes)
             parameters.Add(FieldError.TooLong(parameters.Path, MaxParametersBytes));
         else if (parameters.Object is null)
-            parameters.Invalid("parameters must be a valid JSON object");
+            parameters.Invalid("must be a valid JSON object");
     }
 
     private const int MaxParametersBytes = 10 * 1024;

@@ -55,12 +55,17 @@ internal sealed class VolumeAttachmentStatusStrategy(VolumeAttachmentStrategy ma
     private const int MaxMetadataBytes = 256 * 1024;
     private const int MaxMessageBytes = 1024;
 
-    protected override void CheckUpdate(Field document, JsonObject old)
+    public override IReadOnlyList<string> KeptMetadata => AllMetadata;
+
+    protected override void Check(Field document)
     {
         var (status, metadata) = (document["status"], document["status"]["attachmentMetadata"]);
         if (metadata.Entries.Sum(e => e.Key.Length + e.Field.Text.Length) > MaxMetadataBytes)
             metadata.Add(FieldError.TooLong(metadata.Path, MaxMetadataBytes));
-        status["attachError"]["message"].MaxLength(MaxMessageBytes);
-        status["detachError"]["message"].MaxLength(MaxMessageBytes);
+        foreach (var error in (ReadOnlySpan<Field>)[status["attachError"], status["detachError"]])
+        {
+            error["message"].MaxLength(MaxMessageBytes);
+            error["errorCode"].InRange(0, int.MaxValue);
+        }
     }
 }

@@ -42,6 +42,16 @@ internal static class StorageVersionMigrations
 
     private sealed class ProgressStrategy(IResourceStrategy main) : ConditionsStatusStrategy(main)
     {
+        protected override void Check(Field document)
+        {
+            base.Check(document);
+            var (migration, version) = (document.Object!, document["status"]["resourceVersion"]);
+            if (version.Text.StartsWith('0') || !version.Text.All(char.IsAsciiDigit))
+                version.Invalid("resource version is not well formed");
+            if (migration.Condition("Succeeded").Text("status") == "True" && migration.Condition("Failed").Text("status") == "True")
+                document["status"]["conditions"].InvalidAsAWhole("Both success and failed conditions cannot be true at the same time");
+        }
+
         protected override void CheckUpdate(Field document, JsonObject old)
         {
             base.CheckUpdate(document, old);

@@ -26,7 +26,7 @@ internal static class StorageVersions
                     Column.Age,
                 ]
             )
-            .WithStatus(new ReportStrategy(Versions));
+            .WithStatus(new ReportStrategy(Versions) { KeptMetadata = StatusStrategy.AllMetadata });
 
     private static string Reports(JsonObject version) =>
         Cells.OrUnset(

@@ -49,6 +49,9 @@ internal readonly record struct Field(JsonNode? Value, FieldPath Path, FieldErro
     /// </summary>
     public Field UnlessEmpty() => IsEmpty ? this with { Value = null } : this;
 
+    /// <summary>For a number that is left out if it is 0.</summary>
+    public Field OrZero() => IsPresent ? this : this with { Value = 0 };
+
     /// <summary>The list's items, each with its index in the path.</summary>
     public IEnumerable<Field> Items
     {

@@ -278,7 +278,7 @@ internal static class Refusals
         # deviceclasses
         spec: {selectors: [{}]} => spec.selectors[0].cel: Required value
         spec: {config: [{}]} => spec.config[0].opaque: Required value
-        spec: {config: [{opaque: {driver: a.b, parameters: 3}}]} => spec.config[0].opaque.parameters: Invalid value: 3: parameters must be a valid JSON object
+        spec: {config: [{opaque: {driver: a.b, parameters: 3}}]} => spec.config[0].opaque.parameters: Invalid value: 3: must be a valid JSON object
         spec: {extendedResourceName: cpu} => spec.extendedResourceName: Invalid value: "cpu": must be a valid extended resource name
 
         # resourceclaims

@@ -19,6 +19,14 @@ internal static class PodSpecValidation
             spec["nodeName"].Forbidden("cannot be set until all schedulingGates have been cleared");
     }
 
+    /// <summary>A device cannot be mapped into a user namespace.</summary>
+    public static void ForbidVolumeDevices(Field spec)
+    {
+        foreach (var list in (ReadOnlySpan<string>)["initContainers", "containers", "ephemeralContainers"])
+        foreach (var devices in spec[list].Items.Select(c => c["volumeDevices"]).Where(devices => !devices.IsEmpty))
+            devices.Forbidden("when `hostUsers` is false");
+    }
+
     public static void CheckImage(Field image)
     {
         if (image.Text is var text && text != text.Trim())

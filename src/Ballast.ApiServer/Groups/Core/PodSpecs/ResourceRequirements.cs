@@ -102,6 +102,6 @@ internal static class ResourceRequirements
     /// <summary>Extended resources and huge pages cannot be overcommitted.</summary>
     private static bool CanOvercommit(string name) => !IsExtended(name) && !IsHugePages(name);
 
-    private static bool IsExtended(string name) =>
+    public static bool IsExtended(string name) =>
         name.Contains('/', StringComparison.Ordinal) && !name.Contains("kubernetes.io/", StringComparison.Ordinal);
 }

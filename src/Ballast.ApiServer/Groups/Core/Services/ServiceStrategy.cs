@@ -18,6 +18,8 @@ internal sealed class ServiceStrategy : ResourceStrategy
         ReturnsDeletedObject = true;
     }
 
+    protected override bool WarnsOnEveryUpdate => true;
+
     public override IEnumerable<string> ValidateName(string name, bool isPrefix) => NameRules.DnsLabel(name, isPrefix);
 
     public override void Default(JsonObject document)
@@ -92,6 +94,17 @@ internal sealed class ServiceStrategy : ResourceStrategy
             if (spec["sessionAffinity"].Text == "ClientIP")
                 yield return "spec.SessionAffinity is ignored for headless services";
         }
+        else if (!spec["externalIPs"].IsEmpty)
+        {
+            yield return spec["type"].Text == "ExternalName"
+                ? "spec.externalIPs is ignored when spec.type is \"ExternalName\""
+                : "spec.externalIPs is deprecated and may no longer be implemented in some clusters";
+        }
+        if (spec["trafficDistribution"].Text == "PreferClose")
+            yield return "spec.trafficDistribution: \"PreferClose\" is deprecated; use \"PreferSameZone\"";
+        const string Hints = "service.kubernetes.io/topology-aware-hints";
+        if (document.Object.Has("metadata", "annotations", Hints))
+            yield return $"annotation {Hints} is deprecated, please use service.kubernetes.io/topology-mode instead";
         if (!spec["externalName"].IsEmpty && spec["type"].Text != "ExternalName")
             yield return "spec.externalName is ignored when spec.type is not \"ExternalName\"";
     }
@@ -137,7 +150,10 @@ internal sealed class ServiceStrategy : ResourceStrategy
 
         if (old.NeedsClusterIp && !document.NeedsClusterIp)
             DropIfSame("clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy");
-        if (old.NeedsNodePorts && !document.NeedsNodePorts)
+        if (document.ServiceType != "LoadBalancer")
+            document.Object("status", "loadBalancer")?.Clear();
+        // A load balancer that stops allocating node ports keeps those that it has.
+        if (document.ServiceType is not ("NodePort" or "LoadBalancer"))
         {
             var had = old.NodePorts.ToHashSet();
             foreach (var port in document.Ports.Where(p => had.Contains((int)(p.Long("nodePort") ?? 0))))

@@ -26,7 +26,7 @@ internal static class Services
             .WithShortNames("svc")
             .InCategoryAll()
             .StoredUnder("services/specs")
-            .WithStatus()
+            .WithStatus(main => new ServiceStatusStrategy(main))
             .WithConnection("proxy", "ServiceProxyOptions", proxy, "create", "delete", "get", "patch", "update")
             .WithSelectableFields(("spec.clusterIP", d => d.Text("spec", "clusterIP")), ("spec.type", d => d.Text("spec", "type"))) with
         {
