@@ -4,7 +4,7 @@ using k8s.Models;
 namespace Ballast.ControllerManager.SELinuxWarnings;
 
 /// <summary>How a pod has a volume labelled for SELinux. No I/O.</summary>
-/// <param name="Policy">Its <c>seLinuxChangePolicy</c>.</param>
+/// <param name="Policy">Its <c>seLinuxChangePolicy</c>; <c>Recursive</c> if there is no label to mount with.</param>
 /// <param name="Label"><c>user:role:type:level</c> of the mount; empty if the volume is mounted without a label.</param>
 internal sealed record VolumeUse(V1Pod Pod, string Policy, string Label)
 {
@@ -22,9 +22,10 @@ internal sealed record VolumeUse(V1Pod Pod, string Policy, string Label)
             .Spec.Containers.Concat(pod.Spec.InitContainers ?? [])
             .Where(c => c.VolumeMounts?.Any(m => volumes.Contains(m.Name)) == true)
             .Select(c => c.SecurityContext?.SeLinuxOptions ?? pod.Spec.SecurityContext?.SeLinuxOptions)
-            .Select(o => takesLabel && policy == "MountOption" && o is { Level.Length: > 0 } ? $"{o.User}:{o.Role}:{o.Type}:{o.Level}" : "")
+            .Select(o => takesLabel && policy == "MountOption" && o is not null ? $"{o.User}:{o.Role}:{o.Type}:{o.Level}" : "")
+            .Select(label => label == ":::" ? "" : label)
             .Distinct()
-            .Select(label => new VolumeUse(pod, policy, label));
+            .Select(label => new VolumeUse(pod, label.Length == 0 ? "Recursive" : policy, label));
     }
 
     /// <summary>What keeps the two pods from running on one node.</summary>
@@ -36,11 +37,12 @@ internal sealed record VolumeUse(V1Pod Pod, string Policy, string Label)
             yield return new("SELinuxLabel", Pod, Label, other.Pod, other.Label);
     }
 
-    /// <summary>A part that is left out gets the node's default, which is not known here: it may be the same.</summary>
+    /// <summary>A part that is left out gets the node's default, which is not known here: it may be the same. A level is random.</summary>
     private static bool Differ(string left, string right) =>
-        left.Length == 0 || right.Length == 0
-            ? left != right
-            : left.Split(':', 4).Zip(right.Split(':', 4)).Any(p => p.First.Length > 0 && p.Second.Length > 0 && p.First != p.Second);
+        LevelOf(left) != LevelOf(right)
+        || left.Split(':', 4).Zip(right.Split(':', 4)).Any(p => p.First.Length > 0 && p.Second.Length > 0 && p.First != p.Second);
+
+    private static string LevelOf(string label) => label.Split(':', 4)[^1];
 }
 
 /// <summary>Two pods with the same volume that differ in a property.</summary>

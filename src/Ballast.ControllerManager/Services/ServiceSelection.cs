@@ -19,7 +19,7 @@ internal static class ServiceSelection
         /// <summary>The controllers write its endpoints.</summary>
         public bool SelectsPods => service.HasSelector && service.Spec.Type != "ExternalName";
 
-        /// <summary><c>IPv4</c>, <c>IPv6</c> or both; the primary one first. A Service from before dual-stack has only its address.</summary>
+        /// <summary><c>IPv4</c>, <c>IPv6</c> or both; the primary one first. An old Service has only its address.</summary>
         public IList<string> Families =>
             service.Spec.IpFamilies is { Count: > 0 } families
                 ? families

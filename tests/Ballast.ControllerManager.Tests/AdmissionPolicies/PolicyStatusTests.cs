@@ -54,7 +54,8 @@ public sealed class PolicyStatusTests : IAsyncDisposable
         const string Published = """
             {"components":{"schemas":{"com.example.v1.Shirt":{
               "type":"object",
-              "properties":{"spec":{"type":"object","properties":{"size":{"type":"integer"}}}},
+              "properties":{"spec":{"type":"object","properties":{"size":{"type":"integer"},
+                "more":{"type":"object","additionalProperties":true}}}},
               "x-kubernetes-group-version-kind":[{"group":"example.com","version":"v1","kind":"Shirt"}]}}}}
             """;
         _cluster.Server.Intercept = (request, _) =>

@@ -130,3 +130,16 @@ A Service from before dual-stack has the family of its address:
   outcome:
   - until endpoints/web: {subsets: [notReadyAddresses: [ip: "fd01::5"]]}
   - until endpointslices: [addressType: IPv6]
+
+A Service finds the named port of a sidecar:
+  once: true
+  controllers: [endpoint]
+  given:
+  - create services/web: {spec: {selector: {app: web}, ports: [{port: 80, targetPort: side}]}}
+  - create pods/web:
+      metadata: {labels: {app: web}}
+      spec:
+        containers: [name: app]
+        initContainers: [{name: side, image: app, restartPolicy: Always, ports: [{name: side, containerPort: 81}]}]
+  - patch pods/web/status: {status: {podIP: 10.1.0.5}}
+  outcome: [until endpoints/web: {subsets: [ports: [port: 81]]}]

@@ -176,3 +176,21 @@ A pod whose owner has the right uid but another name is not a replica:
       metadata: {labels: {app: web}, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: other, uid: $SET, controller: true}]}
       spec: {containers: [{name: app, image: app}]}
   outcome: [until pods: [{}, {}]]
+
+A suspended Job with nothing to do is complete:
+  once: true
+  controllers: [job]
+  steps: [create jobs/work: {spec: {<<: *workload, suspend: true, completions: 0}}]
+  outcome: [until jobs/work: {status: {conditions: [{type: Complete}]}}]
+
+A Job that has run is suspended and resumed:
+  once: true
+  controllers: [job]
+  runPods: true
+  steps:
+  - create jobs/work: {spec: *workload}
+  - until jobs/work: {status: {ready: 1}}
+  - patch jobs/work: {spec: {suspend: true}}
+  - until jobs/work: {status: {conditions: [{type: Suspended, status: "True"}]}}
+  - patch jobs/work: {spec: {suspend: false}}
+  outcome: [until jobs/work: {status: {ready: 1, conditions: [{type: Suspended, status: "False"}]}}]
