@@ -16,7 +16,7 @@ internal sealed class ApplyConflicts
         foreach (var (id, entry) in entries)
         {
             var changed = (converted?.In(entry.ApiVersion) ?? comparison).Changed;
-            if (id != applier && entry.Fields.Intersection(changed) is { IsEmpty: false } both)
+            if (id != applier && entry.Fields.Overlap(changed) is { IsEmpty: false } both)
                 found._conflicts.Add((id, both));
         }
         return found;
@@ -34,7 +34,7 @@ internal sealed class ApplyConflicts
     public void Force(ManagedEntries entries)
     {
         foreach (var (id, fields) in _conflicts)
-            entries.Set(id, entries[id] with { Fields = entries[id].Fields.Difference(fields) });
+            entries.Set(id, entries[id] with { Fields = entries[id].Fields.RecursiveDifference(fields) });
     }
 
     /// <summary>In upstream's wording.</summary>

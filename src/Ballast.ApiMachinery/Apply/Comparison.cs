@@ -70,6 +70,7 @@ internal sealed record Comparison(FieldSet Changed, FieldSet Removed)
         var items = schema.Items ?? Schema.Any;
         var before = Index(old, schema);
         var after = Index(value, schema);
+        var (oldTwins, newTwins) = (Twins(old, before.Count, schema), Twins(value, after.Count, schema));
         foreach (var (step, item) in after)
         {
             if (!before.TryGetValue(step, out var was))
@@ -77,7 +78,10 @@ internal sealed record Comparison(FieldSet Changed, FieldSet Removed)
                 changed.Add(step, All(item, items, isMember: true));
                 continue;
             }
-            var (c, r) = Compare(was, item, items, null);
+            var (c, r) =
+                oldTwins?[step].Count() > 1 || newTwins?[step].Count() > 1
+                    ? CompareTwins(oldTwins?[step] ?? [was], newTwins?[step] ?? [item])
+                    : Compare(was, item, items, null);
             changed.Add(step, c);
             removed.Add(step, r);
         }
@@ -101,8 +105,7 @@ internal sealed record Comparison(FieldSet Changed, FieldSet Removed)
         else if (value is JsonArray list && schema.IsList && !schema.IsAtomic)
         {
             var index = Index(list, schema);
-            // Items that share a key are owned as a whole.
-            var byKey = index.Count < list.Count ? list.ToLookup(item => FieldStep.Item(schema, item)) : null;
+            var byKey = Twins(list, index.Count, schema);
             foreach (var (step, child) in index)
                 children.Add(step, byKey?[step].Count() > 1 ? FieldSet.Leaf : All(child, schema.Items ?? Schema.Any, isMember: true));
         }
@@ -112,6 +115,13 @@ internal sealed record Comparison(FieldSet Changed, FieldSet Removed)
         }
         return children.ToSet(isMember) ?? (isMember ? FieldSet.Leaf : FieldSet.Empty);
     }
+
+    /// <summary>The items by their keys, if some share one. Those are owned as a whole.</summary>
+    private static ILookup<string?, JsonNode?>? Twins(JsonArray list, int keys, Schema schema) =>
+        keys < list.Count ? list.ToLookup(item => FieldStep.Item(schema, item)) : null;
+
+    private static (FieldSet?, FieldSet?) CompareTwins(IEnumerable<JsonNode?> old, IEnumerable<JsonNode?> value) =>
+        (old.SequenceEqual(value, EqualityComparer<JsonNode?>.Create(JsonEquality.Equal)) ? null : FieldSet.Leaf, null);
 
     private static Dictionary<string, JsonNode?> Index(JsonArray list, Schema schema)
     {

@@ -71,7 +71,7 @@ public sealed class ConvertedChange
         if (entries.Remove(new(manager.Name, ManagerId.Apply, "", manager.Subresource), out var last))
         {
             var owned = entries
-                .Values.Append(new(TypedFields.Of(applied, schema), manager.ApiVersion, null))
+                .Values.Append(new(TypedFields.Of(applied, schema).Union(manager.OutOfReach(last.Fields)), manager.ApiVersion, null))
                 .ToLookup(VersionOf, entry => entry.Fields);
             result = await RemoveAsync(result, last with { ApiVersion = VersionOf(last) }, owned, converter);
         }

@@ -13,4 +13,7 @@ public sealed record FieldManager(string Name, string ApiVersion, DateTimeOffset
     /// What this write may not touch and so never owns: <c>status</c> for a write of the resource itself, all else for one of its status.
     /// </summary>
     public FieldSet Ignored { get; init; } = FieldSet.Empty;
+
+    /// <summary>What stays when it gives up these fields. Through <c>scale</c> it cannot remove the spec around its number.</summary>
+    internal FieldSet OutOfReach(FieldSet released) => Subresource == "scale" ? released.Parents() : FieldSet.Empty;
 }

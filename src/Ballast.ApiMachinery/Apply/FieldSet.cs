@@ -117,19 +117,29 @@ public sealed class FieldSet
         return Make(sets.Any(s => s.IsMember), children.ToDictionary(c => c.Key, c => Union(c.Value)));
     }
 
-    public FieldSet Intersection(FieldSet other)
+    /// <summary>
+    /// The fields in both. A leaf of <paramref name="other"/> also meets those below it, which were owned before its schema became atomic.
+    /// </summary>
+    public FieldSet Overlap(FieldSet other)
     {
-        if (other.IsEmpty)
+        if (other.IsEmpty || IsEmpty)
             return Empty;
-        var (fewer, more) = Steps.Count <= other.Steps.Count ? (this, other) : (other, this);
+        if (other.Steps.Count == 0)
+            return Leaf;
         Dictionary<string, FieldSet>? children = null;
-        foreach (var (step, child) in fewer.Steps)
+        foreach (var (step, _) in Steps.Count <= other.Steps.Count ? Steps : other.Steps)
         {
-            if (more.Child(step)?.Intersection(child) is { IsEmpty: false } both)
+            if (Child(step)?.Overlap(other.Child(step) ?? Empty) is { IsEmpty: false } both)
                 (children ??= []).Add(step, both);
         }
         return Make(IsMember && other.IsMember, children);
     }
+
+    /// <summary>Every field that has one of these below it.</summary>
+    internal FieldSet Parents() =>
+        Steps.Count == 0
+            ? Empty
+            : new(true, Steps.Where(step => step.Value.Steps.Count > 0).ToDictionary(step => step.Key, step => step.Value.Parents()));
 
     /// <summary>Without the fields of <paramref name="other"/>; their children stay.</summary>
     public FieldSet Difference(FieldSet other) => Without(other, recursive: false);

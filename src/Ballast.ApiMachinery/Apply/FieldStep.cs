@@ -16,7 +16,7 @@ internal static class FieldStep
 
     public static string Field(string name) => "f:" + name;
 
-    /// <summary>What identifies an item of a list that is a set or a map: its value, or its keys. Null if it lacks a key.</summary>
+    /// <summary>What identifies an item of a list that is a set or a map: its value, or its keys. Null if it lacks all keys.</summary>
     public static string? Item(Schema list, JsonNode? item)
     {
         if (list.ListType == "set")
@@ -30,10 +30,10 @@ internal static class FieldStep
             // A key that has a default may be left out: two ports without a protocol are both TCP.
             var value = map[key] ?? list.Items?.Field(key)?.Default;
             if (value is null && !map.ContainsKey(key))
-                return null;
+                continue;
             _ = step.Append(step.Length > 3 ? "," : "").Append('"').Append(key).Append("\":").Append(Text(value));
         }
-        return step.Append('}').ToString();
+        return step.Length == 3 && list.ListMapKeys.Count > 0 ? null : step.Append('}').ToString();
     }
 
     /// <summary>As JSON. Most are plain words, which need no writer: large objects have tens of thousands.</summary>

@@ -15,13 +15,15 @@ internal static class LastApplied
 {
     public const string Annotation = "kubectl.kubernetes.io/last-applied-configuration";
 
+    private const int MaxAnnotationBytes = 256 * 1024;
+
     private static readonly JsonSerializerOptions Plain = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         MaxDepth = JsonText.StoredDepth,
     };
 
-    public static bool IsOn(JsonObject document) => document.Annotations?.StringAt(Annotation) is not null;
+    public static bool IsOn(JsonObject document) => document.Annotations?.StringAt(Annotation) is [_, ..];
 
     /// <summary>The fields that <paramref name="live"/> has as they were last applied.</summary>
     public static FieldSet UnchangedFields(JsonObject live, Schema schema)
@@ -38,7 +40,11 @@ internal static class LastApplied
         var remembered = applied.DeepClone().AsObject();
         _ = remembered.Annotations?.Remove(Annotation);
         _ = remembered.MetadataOrNull?.Remove("managedFields");
-        document.Metadata.ObjectAt("annotations")[Annotation] = remembered.ToJsonString(Plain) + "\n";
+        var annotations = document.Metadata.ObjectAt("annotations");
+        annotations[Annotation] = remembered.ToJsonString(Plain) + "\n";
+        // Server-side apply is the way out for an object that has outgrown the annotation.
+        if (annotations.Sum(each => each.Key.Length + Encoding.UTF8.GetByteCount($"{each.Value}")) > MaxAnnotationBytes)
+            _ = annotations.Remove(Annotation);
     }
 
     private static JsonObject? Read(JsonObject live)

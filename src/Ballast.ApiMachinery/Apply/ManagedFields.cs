@@ -55,7 +55,7 @@ public static class ManagedFields
 
         var result = converted?.Result ?? TypedMerge.Merge(live, applied, schema);
         if (last is not null && converted is null && !last.Fields.Difference(set).IsEmpty)
-            TypedRemoval.Remove(result, schema, last.Fields, entries.AllFields());
+            TypedRemoval.Remove(result, schema, last.Fields, entries.AllFields().Union(manager.OutOfReach(last.Fields)));
         var comparison = Compare(live, result, manager, schema);
         var conflicts = ApplyConflicts.Of(entries, id, comparison, converted);
         if (conflicts.Any && !force)
@@ -88,8 +88,12 @@ public static class ManagedFields
     {
         // Whoever may only write a status must not change who owns the spec.
         var (sent, stored) = (manager.Subresource.Length > 0 ? null : ManagedEntries.TextOf(document), ManagedEntries.TextOf(old));
-        var isReset =
-            sent?.GetArrayLength() == 1 && sent.Value[0] is { ValueKind: JsonValueKind.Object } only && only.GetPropertyCount() == 0;
+        var isReset = sent?.GetArrayLength() switch
+        {
+            0 => old is not null,
+            1 => sent.Value[0] is { ValueKind: JsonValueKind.Object } only && only.GetPropertyCount() == 0,
+            _ => false,
+        };
         var isEchoed = sent is { } a && stored is { } b && Unopened.SameBytes(a, b);
         var entries = isReset || isEchoed ? [] : ManagedEntries.Read(sent, isStored: false);
         if (entries.Count == 0 && !isReset)

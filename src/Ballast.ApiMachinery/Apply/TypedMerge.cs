@@ -14,6 +14,9 @@ public static class TypedMerge
         {
             (JsonObject l, JsonObject a) when !schema.IsAtomic || schema.IsList => MergeMaps(l, a, schema),
             (JsonArray l, JsonArray a) when schema.IsList && !schema.IsAtomic => MergeLists(l, a, schema),
+            // A template's empty `annotations:` must not take those of others.
+            (JsonObject { Count: > 0 } or JsonArray { Count: > 0 }, null) when (schema.IsObject || schema.IsList) && !schema.IsAtomic =>
+                live.DeepClone(),
             _ => applied?.DeepClone(),
         };
 
@@ -38,7 +41,10 @@ public static class TypedMerge
         var items = schema.Items ?? Schema.Any;
         var left = live.Select(i => (Step: FieldStep.Item(schema, i) ?? "", Item: i)).ToArray();
         var right = applied.Select(i => (Step: FieldStep.Item(schema, i) ?? "", Item: i)).ToArray();
-        var leftBy = left.DistinctBy(l => l.Step).ToDictionary(l => l.Step, l => l.Item);
+        // Items that share a key are replaced, since none of them is the one to merge with.
+        Dictionary<string, JsonNode?> leftBy = [];
+        foreach (var (step, item) in left)
+            leftBy[step] = leftBy.ContainsKey(step) ? null : item;
         var rightSteps = right.Select(r => r.Step).ToHashSet();
         var shared = new Queue<string>(right.Select(r => r.Step).Where(leftBy.ContainsKey));
         HashSet<string> merged = [];

@@ -4,6 +4,7 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase.Flags;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -13,6 +14,8 @@ namespace Ballast.ApiServer.Audit;
 internal sealed class AuditedRequest
 {
     private const int MaxUserAgent = 1024;
+
+    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(500);
 
     private readonly ApiRequest _request;
     private readonly string _id;
@@ -62,6 +65,8 @@ internal sealed class AuditedRequest
     public Task EndAsync()
     {
         AuditMetrics.Levels.WithLabels(_rule.Level).Inc();
+        if (!_request.Info.IsLongRunning && _time.GetUtcNow() - _received is var latency && latency > Slow)
+            _annotations.Add("apiserver.latency.k8s.io/total", GoDuration.Format(latency));
         return RecordAsync(
             HasPanicked ? AuditStage.Panic
             : _user is null ? AuditStage.ResponseStarted
@@ -104,6 +109,10 @@ internal sealed class AuditedRequest
             ["verb"] = _request.Info.Verb,
             ["user"] = _user is null ? null : UserDocument.Of(_user),
             ["impersonatedUser"] = _user is null || ReferenceEquals(_user, _request.User) ? null : UserDocument.Of(_request.User),
+            ["authenticationMetadata"] =
+                _user is not null && _request.User.ImpersonationConstraint is { } verb
+                    ? new JsonObject { ["impersonationConstraint"] = verb }
+                    : null,
             ["sourceIPs"] = new JsonArray([.. SourceAddresses(http)]),
             ["userAgent"] = agent.Length > MaxUserAgent ? agent[..MaxUserAgent] + "...TRUNCATED" : agent,
             ["objectRef"] = _request.Info.IsResourceRequest ? ObjectReference(_request.Info) : null,

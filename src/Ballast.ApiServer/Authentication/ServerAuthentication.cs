@@ -1,6 +1,7 @@
 using Ballast.ApiServer.Authentication.Reviews;
 using Ballast.ApiServer.Authentication.ServiceAccounts;
 using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Serving;
 using Microsoft.Extensions.Logging;
 
@@ -64,14 +65,28 @@ public sealed class ServerAuthentication
             kinds.Add(new WebhookTokenAuthenticator(options.External, options.ServiceAccounts.ApiAudiences, new(logs, time)));
         _tokens = new TokenCache(new TokenAuthenticatorChain(kinds), time);
 
+        var proxies = options.RequestHeaderCaFile is { } file ? new CertificateAuthorities(file, time, log) : null;
+        Authorities = [.. new[] { Certificates?.Authorities, proxies }.OfType<CertificateAuthorities>()];
+        if (
+            options.RequestHeader is { AllowedNames: [], UsernameHeaders: not [] }
+            && Authorities is [var one, var other]
+            && one.Certificates.Any(other.Certificates.Contains)
+        )
+            throw new UsageException(
+                "--requestheader-client-ca-file and --client-ca-file share a CA, so any client could act as any user: "
+                    + "name the proxies with --requestheader-allowed-names"
+            );
         List<IAuthenticator> ways = [];
-        if (options.RequestHeaderCaFile is { } proxies)
-            ways.Add(new RequestHeaderAuthenticator(options.RequestHeader, new CertificateAuthorities(proxies, time, log)));
+        if (proxies is not null)
+            ways.Add(new RequestHeaderAuthenticator(options.RequestHeader, proxies));
         if (Certificates is not null)
             ways.Add(Certificates);
         ways.Add(new BearerTokenAuthenticator(_tokens, options.ServiceAccounts.ApiAudiences));
         Authenticator = new AuthenticatorChain(ways) { IsOpen = _configured.AllowsAnonymous };
     }
+
+    /// <summary>Of clients and of proxies.</summary>
+    internal IReadOnlyList<CertificateAuthorities> Authorities { get; }
 
     internal OldKeyUses OldKeyUses { get; }
 

@@ -16,6 +16,9 @@ public sealed record UserInfo(string Name, IReadOnlyList<string> Groups)
     /// <summary>The one that the request was authenticated with, also if it impersonates somebody.</summary>
     public ClientCertificate? Certificate { get; init; }
 
+    /// <summary>For the audit log: the verb of constrained impersonation by which the client acts as this user.</summary>
+    internal string? ImpersonationConstraint { get; init; }
+
     /// <summary>For a pod's token, the one with which its node asked for it.</summary>
     internal ClientCertificate? NodeCertificate { get; init; }
 

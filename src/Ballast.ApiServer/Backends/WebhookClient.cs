@@ -127,7 +127,10 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
     private static WebhookException Refusal(HttpStatusCode code, byte[] body)
     {
         var text = System.Text.Encoding.UTF8.GetString(body, 0, Math.Min(body.Length, 256)).Trim();
-        return new($"failed to call webhook: the server responded with the status code {(int)code}: \"{text}\"");
+        return new($"failed to call webhook: the server responded with the status code {(int)code}: \"{text}\"")
+        {
+            Code = Math.Min((int)code, 600),
+        };
     }
 
     /// <summary>A body is asked for its bytes only once there is a connection.</summary>

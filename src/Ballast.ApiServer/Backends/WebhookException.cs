@@ -7,4 +7,7 @@ internal sealed class WebhookException(string message) : Exception(message)
     public bool IsUnreachable { get; init; }
 
     public bool IsTimeout { get; init; }
+
+    /// <summary>For metrics: the HTTP status of its answer, if there was one.</summary>
+    public int Code { get; init; } = 503;
 }

@@ -80,11 +80,12 @@ internal static class CustomResourceKind
             ShortNames = [.. names.Strings("shortNames")],
             Categories = [.. names.Strings("categories")],
             Verbs = CustomResourceConditions.IsTrue(crd, "Terminating") ? TerminatingVerbs : Verbs,
+            IsTerminating = CustomResourceConditions.IsTrue(crd, "Terminating"),
             StorageVersion = StorageVersion(crd).Text("name"),
             StoragePrefix = StoragePrefix(crd),
             Strategy = strategy,
             Conversion = conversion,
-            Subresources = Subresources(kind, hasStatus ? new CustomStatusStrategy(schema, validation) : null, scale)
+            Subresources = Subresources(kind, hasStatus ? new CustomStatusStrategy(schema, validation, scale) : null, scale)
                 .ToDictionary(s => s.Name),
             SelectableFields = SelectableFields(version),
             Versions =

@@ -49,7 +49,9 @@ internal sealed class CustomResourceStrategy(CustomSchema schema, CustomValidati
 
     private IEnumerable<FieldError> Validate(IEnumerable<FieldError> found, JsonObject document, JsonObject? old)
     {
-        var errors = found.Concat(EmbeddedResources.Validate(document, old, validation.Schema)).Concat(scale?.Validate(document) ?? []);
+        var errors = found
+            .Concat(EmbeddedResources.Validate(document, old, validation.Schema))
+            .Concat(scale?.Validate(document, old) ?? []);
         return validation.Rules?.Validate(errors, document, old) ?? errors;
     }
 }

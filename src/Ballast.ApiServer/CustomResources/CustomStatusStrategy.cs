@@ -7,7 +7,7 @@ using Ballast.ApiServer.Registry;
 namespace Ballast.ApiServer.CustomResources;
 
 /// <summary>Writes of a custom resource's <c>status</c>: nothing else changes, not even metadata, except managedFields.</summary>
-internal sealed class CustomStatusStrategy(CustomSchema schema, CustomValidation validation) : IResourceStrategy
+internal sealed class CustomStatusStrategy(CustomSchema schema, CustomValidation validation, CustomScale? scale) : IResourceStrategy
 {
     public bool AllowUnconditionalUpdate => false;
 
@@ -34,7 +34,11 @@ internal sealed class CustomStatusStrategy(CustomSchema schema, CustomValidation
 
     public IEnumerable<FieldError> ValidateUpdate(JsonObject document, JsonObject old)
     {
-        var errors = SchemaValidator.ValidateUpdate(document, old, validation.Schema);
+        // Only the status: a spec that a newer schema requires is not its writer's to add.
+        var errors = SchemaValidator
+            .ValidateUpdate(document, old, validation.Schema)
+            .Where(error => error.Field.Split('.', '[')[0] == "status")
+            .Concat(scale?.Validate(document, old) ?? []);
         return validation.Rules?.Validate(errors, document, old) ?? errors;
     }
 }

@@ -44,7 +44,7 @@ internal sealed class ServedCustomResources(
     private volatile CrdsByGroup _groups = CrdsByGroup.Empty;
     private volatile ImmutableHashSet<string> _unestablished = [];
 
-    /// <summary>The names of the CRDs that are served but not yet established. It changes before the catalog does.</summary>
+    /// <summary>The names of the CRDs that are about to be established. It changes before the catalog does.</summary>
     public IReadOnlySet<string> Unestablished => _unestablished;
 
     /// <summary>Every CRD as last seen, by group and then by name. A group in which nothing has changed stays the same instance.</summary>
@@ -79,25 +79,28 @@ internal sealed class ServedCustomResources(
         using var held = _lock.EnterScope();
         ResourceSeries.All.Update(changes.Select(c => c.Name), changes.Where(c => c.Crd is not null).Select(c => c.Name), time);
         var (groups, isRedefined) = (_groups, false);
-        var closed = new List<string>();
+        var (closed, replaced) = (new List<string>(), new List<Made>());
         foreach (var (name, crd) in changes)
         {
             groups = With(groups, name, crd);
             _unestablished = IsUnestablished(crd) ? _unestablished.Add(name) : _unestablished.Remove(name);
             if (crd is not null && CustomResourceKind.IsServed(crd.Outline))
-                isRedefined |= Define(name, crd);
+                isRedefined |= Define(name, crd, replaced);
             else if (_made.Remove(name, out var made))
                 closed.Add(made.StoragePrefix);
         }
         if (isRedefined || closed.Count > 0)
             catalog.Serve([.. builtIn, .. _made.Values.SelectMany(m => m.Definitions).Where(d => !_builtIn.Contains(d.GroupResource))]);
         closed.ForEach(storage.Close);
+        replaced.ForEach(made => _ = made.Outdated.CancelAsync());
         _groups = groups;
         Changed?.Invoke();
     }
 
     private static bool IsUnestablished(StoredCrd? crd) =>
-        crd is not null && CustomResourceKind.IsServed(crd.Outline) && !CustomResourceConditions.IsTrue(crd.Outline, "Established");
+        crd is { Outline.IsBeingDeleted: false }
+        && crd.Outline.Condition("NamesAccepted").Text("status") != "False"
+        && !CustomResourceConditions.IsTrue(crd.Outline, "Established");
 
     private static CrdsByGroup With(CrdsByGroup groups, string name, StoredCrd? crd)
     {
@@ -108,14 +111,29 @@ internal sealed class ServedCustomResources(
     }
 
     /// <summary>False if the definitions that it has are still right.</summary>
-    private bool Define(string name, StoredCrd crd)
+    private bool Define(string name, StoredCrd crd, List<Made> replaced)
     {
         var fingerprint = CustomResourceKind.Fingerprint(crd);
-        if (_made.GetValueOrDefault(name)?.Fingerprint == fingerprint)
+        var before = _made.GetValueOrDefault(name);
+        if (before?.Fingerprint == fingerprint)
             return false;
-        _made[name] = new(fingerprint, CustomResourceKind.StoragePrefix(crd.Outline), define(crd));
+        // The watches of a CRD that is being deleted must see its objects go.
+        var outdated = crd.Outline.IsBeingDeleted && before is not null ? before.Outdated : new();
+        _made[name] = new(
+            fingerprint,
+            CustomResourceKind.StoragePrefix(crd.Outline),
+            [.. define(crd).Select(version => version with { Outdated = outdated.Token })],
+            outdated
+        );
+        if (before is not null && before.Outdated != outdated)
+            replaced.Add(before);
         return true;
     }
 
-    private sealed record Made(string Fingerprint, string StoragePrefix, IReadOnlyList<ResourceDefinition> Definitions);
+    private sealed record Made(
+        string Fingerprint,
+        string StoragePrefix,
+        IReadOnlyList<ResourceDefinition> Definitions,
+        CancellationTokenSource Outdated
+    );
 }

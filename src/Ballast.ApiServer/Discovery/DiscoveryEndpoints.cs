@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase.Waiting;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Discovery;
@@ -12,6 +13,8 @@ namespace Ballast.ApiServer.Discovery;
 /// <param name="serverAddress">Where clients may find this server; <c>/api</c> says it.</param>
 public sealed class DiscoveryEndpoints(IResourceCatalog catalog, Func<IReadOnlyList<ExtensionApi>> extensions, string serverAddress)
 {
+    private static readonly TimeSpan UntilEstablished = TimeSpan.FromSeconds(2);
+
     private volatile Listing? _listing;
 
     /// <summary>
@@ -33,7 +36,10 @@ public sealed class DiscoveryEndpoints(IResourceCatalog catalog, Func<IReadOnlyL
             var (served, hidden, apis) = (catalog.Definitions, Unestablished(), extensions());
             if (_listing is { } known && known.Served == served && known.Hidden == hidden && known.Documents.Extensions.SequenceEqual(apis))
                 return known.Documents;
-            var documents = DiscoveryDocuments.Of([.. served.Where(d => !hidden.Contains($"{d.Resource}.{d.Group}"))], apis);
+            var documents = DiscoveryDocuments.Of(
+                [.. served.Where(d => d.Conversion is null || !hidden.Contains($"{d.Resource}.{d.Group}"))],
+                apis
+            );
             _listing = new(served, hidden, documents);
             return documents;
         }
@@ -41,9 +47,15 @@ public sealed class DiscoveryEndpoints(IResourceCatalog catalog, Func<IReadOnlyL
 
     public async Task ServeAsync(ApiRequest request)
     {
-        // The client may have read from another server that a CRD is established.
-        if (Unestablished().Count > 0)
+        if (Unestablished() is { Count: > 0 } coming)
+        {
+            // The client may have just created a CRD, or read from another server that it is established.
+            await new Poll(TimeSpan.FromMilliseconds(10), UntilEstablished, TimeProvider.System).UntilAsync(
+                () => !coming.Overlaps(Unestablished()),
+                request.Cancel
+            );
             await CatchUpAsync();
+        }
         await AnswerAsync(request);
     }
 

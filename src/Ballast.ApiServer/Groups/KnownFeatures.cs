@@ -13,6 +13,7 @@ namespace Ballast.ApiServer.Groups;
 /// <summary>The server's feature gates. Most decide what an object may contain.</summary>
 internal static class KnownFeatures
 {
+    public const string ConstrainedImpersonation = "ConstrainedImpersonation";
     public const string Http2Mitigation = "UnauthenticatedHTTP2DOSMitigation";
     public const string UnsafeDeletion = "AllowUnsafeMalformedObjectDeletion";
     public const string WatchListCompression = "WatchListCompression";
@@ -50,6 +51,7 @@ internal static class KnownFeatures
 
     public static string[] OnByDefault { get; } =
     [
+        ConstrainedImpersonation,
         "ContainerRestartRules",
         "DeploymentReplicaSetTerminatingReplicas",
         "DRAConsumableCapacity",
@@ -114,7 +116,7 @@ internal static class KnownFeatures
                 .. Of(resource.Resource)
                     .Where(feature => !gates.IsEnabled(feature.Gate))
                     .Select(feature => feature with { IsNeverKept = NeverOn.Contains(feature.Gate) }),
-                .. gates.Version.Has(VersionedBehavior.TemplatesNeedImageReference) ? EmptyImageReferences(resource.Resource) : [],
+                .. FormerlyValid.In(resource.Resource, gates.Version),
                 .. gates.Version.Has(VersionedBehavior.StaticNamesAreReserved) ? StaticNames.Refusal(resource) : [],
             ]),
             // A server of the next version stores new fields in these, which must survive a write through this one. Their gates keep
@@ -183,23 +185,6 @@ internal static class KnownFeatures
 
     /// <summary>Whether new objects get the gate's field with its default. A gate that only the flag switches on never did that.</summary>
     public static bool SetsDefault(FeatureGates gates, string gate) => gates.IsEnabled(gate) && gates.Version.DefaultGates.Contains(gate);
-
-    /// <summary>As with a gate that is off, a template that has one already can still be updated. Pods were always refused.</summary>
-    private static GatedFeature[] EmptyImageReferences(string resource)
-    {
-        var template = resource switch
-        {
-            "podtemplates" => "template",
-            "cronjobs" => "spec.jobTemplate.spec.template",
-            "daemonsets" or "deployments" or "jobs" or "replicasets" or "replicationcontrollers" or "statefulsets" => "spec.template",
-            _ => null,
-        };
-        return template is null
-            ? []
-            : [new(GatedFeature.NoGate, Refuse($"{template}.spec.volumes.*.image", IsUnnamed, image => image["reference"].Required()))];
-
-        static bool IsUnnamed(JsonNode image) => (image as JsonObject).Text("reference").Length == 0;
-    }
 
     private static GatedFeature[] OfJobSpec(string spec) =>
         [.. OfPodSpec($"{spec}.template.spec"), new("WorkloadWithJob", Drop($"{spec}.scheduling"))];

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
+using Ballast.ComponentBase.Serving;
 
 namespace Ballast.ApiServer.Handlers;
 
@@ -31,8 +32,9 @@ internal sealed class DeleteHandlers(ObjectResponder responder, bool allowsUnsaf
             await Answer.DocumentAsync(request, 200, Success(scope, stored.Attributes.Name, stored.Attributes.Uid), media.Format);
             return;
         }
-        // Accepted: a foreground deletion has begun, and is not done.
-        await responder.ObjectAsync(request, scope, media, !gone && options.PropagationPolicy == "Foreground" ? 202 : 200, stored);
+        // As upstream, 202 is only for the old option: other clients expect 200.
+        var orphans = body is null ? request.Http.Request.Query.Flag("orphanDependents") : body.BoolAt("orphanDependents");
+        await responder.ObjectAsync(request, scope, media, !gone && orphans == false ? 202 : 200, stored);
     }
 
     /// <summary>Deletes what the selectors match, one by one; objects already gone are ignored.</summary>

@@ -11,6 +11,16 @@ internal static class EndpointMetrics
             .CreateCounter("apiserver_watch_events_total", "Number of events sent in watch clients", "group", "version", "resource")
             .PerResource();
 
+    public static Histogram WatchEventSizes { get; } =
+        Metrics
+            .CreateHistogram(
+                "apiserver_watch_events_sizes",
+                "Sizes of watch events in bytes.",
+                ["group", "version", "resource"],
+                new() { Buckets = Histogram.ExponentialBuckets(1024, 2, 8) }
+            )
+            .PerResource();
+
     public static Gauge RequestedDeprecatedApis { get; } =
         Metrics
             .CreateGauge(

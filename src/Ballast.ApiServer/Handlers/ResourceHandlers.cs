@@ -91,6 +91,7 @@ public sealed class ResourceHandlers
         (scope.Definition, request.Info) switch
         {
             (_, { Subresource.Length: > 0 }) => _subresources.ServeAsync(request, scope),
+            ({ IsTerminating: true }, { Verb: "create" }) => _writes.CreateAsync(request, scope), // which says why not
             (var definition, _) when !definition.Verbs.Contains(request.Info.Verb) => throw StatusException.MethodNotAllowed(),
             ({ Virtual: not null }, _) => _virtual.ServeAsync(request, scope),
             (_, { Verb: "get" }) => _reads.GetAsync(request, scope),

@@ -48,7 +48,10 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
     {
         var media = MediaTypes.Negotiate(request.Http.Request, scope, shapes: false);
         var stored = await ReadHandlers.FindAsync(scope, request.Info, cached: false, 0, request.Cancel);
-        await Answer.DocumentAsync(request, 200, projected.Read(scope.Decode(stored)), media.Format);
+        var parent = scope.Decode(stored);
+        if (projected.MissingField(parent) is { } missing)
+            throw StatusException.Internal($"the spec replicas field \"{missing}\" does not exist");
+        await Answer.DocumentAsync(request, 200, projected.Read(parent), media.Format);
     }
 
     private async Task WriteAsync(ApiRequest request, ResourceScope scope, Subresource subresource, IProjectedSubresource projected)
@@ -83,7 +86,10 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
         Func<JsonObject?, ValueTask<JsonObject>> Patching(PatchBody patch) =>
             parent =>
             {
-                var value = patch.Apply(projected.Read(scope.FromStorage(Existing(parent).DeepClone().AsObject())), kind.Schema);
+                var live = scope.FromStorage(Existing(parent).DeepClone().AsObject());
+                var value = patch.Apply(projected.Read(live), kind.Schema);
+                if (!value.Has("spec", "replicas") && projected.MissingField(live) is { } missing)
+                    throw StatusException.BadRequest($"the spec replicas field \"{missing}\" cannot be empty");
                 WriteHandlers.Check(request, scope, kind, options, patch, value);
                 return new(Written(Existing(parent), value));
             };
@@ -119,6 +125,8 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
         {
             if (value.ResourceVersion is { Length: > 0 } asked && asked != parent.ResourceVersion)
                 throw StatusException.Modified(scope.Definition.GroupResource, request.Info.Name);
+            if (value.Uid is [_, ..] uid)
+                parent.Metadata["uid"] = uid; // a precondition of the parent's update
             projected.Write(parent, value);
             return parent;
         }

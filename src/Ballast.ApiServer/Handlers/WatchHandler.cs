@@ -50,17 +50,17 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         await ListCost.ReserveInitialEventsAsync(request, scope.Store.Objects, query);
         using var timeout = new CancellationTokenSource(lasts, time);
         using var draining = request.Draining.UnsafeRegister(_ => timeout.CancelAfter(LongestFinish), null);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, timeout.Token);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, timeout.Token, scope.Definition.Outdated);
         Answer.Begin(request, 200, encoder.MediaType);
         var isCompressed = compressesLists && query.SendInitialEventsEnd && Answer.AcceptsGzip(request.Http.Request);
         var output = isCompressed ? Answer.CompressEachFlush(request.Http.Response) : request.Http.Response.BodyWriter;
         // Confirm the watch immediately, however late the first event comes.
-        await output.FlushAsync(end.Token);
         try
         {
+            await output.FlushAsync(end.Token);
             await StreamAsync(request.Ticket, scope, query, encoder, output, end.Token);
         }
-        catch (OperationCanceledException) when (end.IsCancellationRequested) { }
+        catch (OperationCanceledException) when (end.IsCancellationRequested || scope.Definition.Outdated.IsCancellationRequested) { }
         catch (StorageException failure) when (failure.Error == StorageError.SlowWatcher)
         {
             // Cut off, as upstream does: the client watches again from where it is.
@@ -85,6 +85,7 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
     )
     {
         var sent = EndpointMetrics.WatchEvents.WithLabels(scope.Definition.Group, scope.Version.Name, scope.Definition.Resource);
+        var sizes = EndpointMetrics.WatchEventSizes.WithLabels(scope.Definition.Group, scope.Version.Name, scope.Definition.Resource);
         await using var events = scope.Store.Objects.WatchAsync(query, cancel).GetAsyncEnumerator(cancel);
         var (unsent, flushed) = (0, time.GetTimestamp() - time.TimestampFrequency);
         while (true)
@@ -104,7 +105,11 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
             // not flushed.
             if (unsent == 0)
                 await _pace.WaitAsync(flushed, cancel);
+            scope.Definition.Outdated.ThrowIfCancellationRequested();
+            var before = output.CanGetUnflushedBytes ? output.UnflushedBytes : 0;
             encoder.Write(output, events.Current);
+            if (output.CanGetUnflushedBytes)
+                sizes.Observe(output.UnflushedBytes - before);
             unsent++;
             if (output.CanGetUnflushedBytes && output.UnflushedBytes > 64 * 1024)
                 await output.FlushAsync(cancel);

@@ -105,6 +105,12 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
         };
         return async current =>
         {
+            if (current is null && configuration.Uid is [_, ..] uid)
+                throw StatusException.Conflict(
+                    scope.Definition.GroupResource,
+                    request.Info.Name,
+                    $"uid mismatch: the provided object specified uid {uid}, and no existing object was found"
+                );
             var live = current is null || scope.IsStoredForm ? current : scope.FromStorage(current);
             ConvertedChange? converted = null;
             if (ConvertedChange.IsNeeded(live, manager.ApiVersion))
@@ -127,6 +133,9 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
         StoredParts stored = default
     )
     {
+        // Upstream decodes it into the kind of the path. Ansible relies on that when it sends a Deployment to its scale.
+        if (patch.Type == MediaTypes.StrategicMergePatch)
+            (document["kind"], document["apiVersion"]) = (kind.Kind.Kind, kind.Kind.GroupVersion.ToString());
         ObjectBody.CheckKind(document, kind.Kind);
         if (patch.Configuration is null)
             PatchChecks.Patched(document, kind, patch, options.FieldValidation, request.Warnings, stored);

@@ -65,7 +65,13 @@ internal static class Deletion
         if (Bounded(options.GracePeriodSeconds) is not { } shorter || shorter >= current)
             return current;
         if (KubernetesTime.TryParse(metadata.StringAt("deletionTimestamp"), out var until))
-            metadata["deletionTimestamp"] = KubernetesTime.Format(until.AddSeconds(shorter - current));
+        {
+            until = until.AddSeconds(shorter - current);
+            // The deadline never lies in the past. A period of 0 would remove the object without its kubelet's word.
+            if (until < now)
+                (until, shorter) = (now, Math.Min(shorter, 1));
+            metadata["deletionTimestamp"] = KubernetesTime.Format(until);
+        }
         metadata["deletionGracePeriodSeconds"] = shorter;
         return shorter;
     }

@@ -55,6 +55,12 @@ public sealed record ResourceDefinition
 
     internal DisabledFeatures DisabledFeatures { get; init; } = DisabledFeatures.None;
 
+    /// <summary>Its CRD is being deleted.</summary>
+    internal bool IsTerminating { get; init; }
+
+    /// <summary>Fires when its CRD has changed. A watch that went on would prune the new fields from its events.</summary>
+    internal CancellationToken Outdated { get; init; }
+
     /// <summary>Converts between the versions of a custom resource; null for built-in ones.</summary>
     public IVersionConversion? Conversion { get; init; }
 
@@ -130,6 +136,9 @@ public sealed record FieldSubresource(IResourceStrategy Strategy) : ISubresource
 public interface IProjectedSubresource : ISubresourceHandler
 {
     JsonObject Read(JsonObject parent);
+
+    /// <summary>The path of a field that the parent lacks, and without which there is nothing to read.</summary>
+    string? MissingField(JsonObject parent) => null;
 
     /// <summary>Writes <paramref name="value"/> into <paramref name="parent"/>, which then goes through the parent's own update.</summary>
     void Write(JsonObject parent, JsonObject value);

@@ -135,6 +135,10 @@ public sealed class ResourceStore(
 
     private async Task<StoredObject> CreateAsync(ResourceRequest request, Draft draft, CancellationToken cancel)
     {
+        if (definition.IsTerminating)
+            throw new AdmissionAttributes(AdmissionOperation.Create, definition, request, draft.Document, null).Forbid(
+                "create not allowed while custom resource definition is terminating"
+            );
         _preparation.DefaultCreate(request, draft.Document);
         // Here and on updates before the server adds anything: that belongs to nobody.
         await _ownership.TrackAsync(request, null, draft.Document, cancel);

@@ -11,6 +11,8 @@ internal class WorkloadScale(Func<JsonObject, string> selector) : IProjectedSubr
 
     public string[] StatusReplicas { get; init; } = ["status", "replicas"];
 
+    public virtual string? MissingField(JsonObject parent) => null;
+
     public JsonObject Read(JsonObject parent)
     {
         var metadata = new JsonObject();

@@ -213,7 +213,7 @@ public sealed class ApiServer : IAsyncDisposable
         _flowControl = options.EnablePriorityAndFairness ? new(FlowControlLimitsOf(options), _catalog, context) : null;
         var chain = new HandlerChain(
             _authentication.Authenticator,
-            new Impersonation(_authorization.Authorizer),
+            new Impersonation(_authorization.Authorizer) { AllowsConstrained = gates.IsEnabled(KnownFeatures.ConstrainedImpersonation) },
             _authorization.Authorizer,
             new GoAwayChance(options.GoAwayChance, Random.Shared),
             _flowControl is null ? new InFlightLimits(options.MaxRequestsInFlight, options.MaxMutatingRequestsInFlight) : new(0, 0),
@@ -243,6 +243,8 @@ public sealed class ApiServer : IAsyncDisposable
         _web = new SecureServing(options.BindAddress, options.SecurePort, certificate)
         {
             RequestClientCertificate = true,
+            ClientAuthorities = embedding is null ? _authentication.Authorities : [], // not every system of a test cluster can send them
+
             Tls = options.Tls,
             LargeBuffers = true,
             Handshakes = _handshakes,

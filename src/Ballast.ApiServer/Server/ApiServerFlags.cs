@@ -34,6 +34,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<string> _requestHeaderCaFile;
     private readonly Flag<IReadOnlyList<string>> _requestHeaderAllowedNames;
     private readonly Flag<IReadOnlyList<string>> _requestHeaderUsernames;
+    private readonly Flag<IReadOnlyList<string>> _requestHeaderUids;
     private readonly Flag<IReadOnlyList<string>> _requestHeaderGroups;
     private readonly Flag<IReadOnlyList<string>> _requestHeaderExtra;
     private readonly ExtensionFlags _extensions;
@@ -130,6 +131,7 @@ internal sealed class ApiServerFlags
             "Client certificate common names that may provide usernames in headers; empty for any."
         );
         _requestHeaderUsernames = flags.StringSlice("requestheader-username-headers", [], "Request headers to inspect for usernames.");
+        _requestHeaderUids = flags.StringSlice("requestheader-uid-headers", [], "Request headers to inspect for UIDs.");
         _requestHeaderGroups = flags.StringSlice("requestheader-group-headers", [], "Request headers to inspect for groups.");
         _requestHeaderExtra = flags.StringSlice("requestheader-extra-headers-prefix", [], "Request header prefixes to inspect.");
         _extensions = new(flags);
@@ -337,6 +339,7 @@ internal sealed class ApiServerFlags
             RequestHeaderClientCaFile = _requestHeaderCaFile.Value,
             RequestHeaderAllowedNames = _requestHeaderAllowedNames.Value,
             RequestHeaderUsernameHeaders = _requestHeaderUsernames.Value,
+            RequestHeaderUidHeaders = _requestHeaderUids.Value,
             RequestHeaderGroupHeaders = _requestHeaderGroups.Value,
             RequestHeaderExtraHeadersPrefix = _requestHeaderExtra.Value,
             Extensions = _extensions.ToOptions(),

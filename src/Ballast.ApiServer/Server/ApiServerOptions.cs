@@ -53,6 +53,8 @@ public sealed record ApiServerOptions
 
     public IReadOnlyList<string> RequestHeaderUsernameHeaders { get; init; } = [];
 
+    public IReadOnlyList<string> RequestHeaderUidHeaders { get; init; } = [];
+
     public IReadOnlyList<string> RequestHeaderGroupHeaders { get; init; } = [];
 
     public IReadOnlyList<string> RequestHeaderExtraHeadersPrefix { get; init; } = [];

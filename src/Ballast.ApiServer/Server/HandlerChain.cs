@@ -111,7 +111,9 @@ public sealed class HandlerChain(
             using var session = request.Info.IsLongRunning ? AbortWhenRevoked(user, http) : null;
 
             // Impersonation: everything after this, including the limits, applies to the impersonated user.
-            request.User = await impersonation.ResolveAsync(http, request.User, request.Cancel);
+            request.User = await impersonation.ResolveAsync(http, request.User, request.Cancel, () =>
+                AttributesOf(request, request.Info.Verb)
+            );
             request.NodeName = NodeIdentity.Of(request.User) is (true, var node) ? node : null;
 
             // A place among those in flight, before authorization: deciding costs too, and a flood must not get that far.
@@ -255,10 +257,12 @@ public sealed class HandlerChain(
         }
     }
 
-    private ValueTask AuthorizeAsync(ApiRequest request, string verb)
+    private ValueTask AuthorizeAsync(ApiRequest request, string verb) => AuthorizeAsync(request, AttributesOf(request, verb));
+
+    private static AuthorizationAttributes AttributesOf(ApiRequest request, string verb)
     {
         var info = request.Info;
-        var attributes = info.IsResourceRequest
+        return info.IsResourceRequest
             ? new AuthorizationAttributes(request.User, verb)
             {
                 IsResourceRequest = true,
@@ -273,7 +277,6 @@ public sealed class HandlerChain(
                 LabelSelector = info.LabelSelector,
             }
             : new AuthorizationAttributes(request.User, verb) { Path = info.Path };
-        return AuthorizeAsync(request, attributes);
     }
 
     private async ValueTask AuthorizeAsync(ApiRequest request, AuthorizationAttributes attributes)

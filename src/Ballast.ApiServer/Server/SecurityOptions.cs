@@ -18,6 +18,7 @@ internal static class SecurityOptions
                 RequestHeaderCaFile = Readable(options.RequestHeaderClientCaFile, "requestheader-client-ca-file"),
                 RequestHeader = new(options.RequestHeaderAllowedNames, options.RequestHeaderUsernameHeaders)
                 {
+                    UidHeaders = options.RequestHeaderUidHeaders,
                     GroupHeaders = options.RequestHeaderGroupHeaders,
                     ExtraHeaderPrefixes = options.RequestHeaderExtraHeadersPrefix,
                 },

@@ -22,7 +22,7 @@ namespace Ballast.ComponentBase.Serving;
 public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certificate2> Certificate)
 {
     /// <summary>Building a certificate's chain is costly, so it is not done for each connection.</summary>
-    private static readonly ConditionalWeakTable<X509Certificate2, SslStreamCertificateContext> Chains = [];
+    private static readonly ConditionalWeakTable<X509Certificate2, Chain> Chains = [];
 
     // Upstream's. With Kestrel's 10 s, a busy server drops handshakes that their clients have already finished.
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(32);
@@ -32,6 +32,9 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
     /// authenticator does that, against the client CA as it is at that moment.
     /// </summary>
     public bool RequestClientCertificate { get; init; }
+
+    /// <summary>Named in the handshake, so that a browser or Java chooses the right one of its certificates.</summary>
+    public IReadOnlyList<CertificateAuthorities> ClientAuthorities { get; init; } = [];
 
     public TlsPolicy Tls { get; init; } = TlsPolicy.Default;
 
@@ -103,8 +106,7 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
             .ConfigureKestrel(kestrel =>
             {
                 kestrel.AddServerHeader = false;
-                // The command of an exec is in its URL, and may be a whole script.
-                kestrel.Limits.MaxRequestLineSize = 64 * 1024;
+                UseLimitsOfGo(kestrel.Limits);
                 configure?.Invoke(kestrel);
                 kestrel.Listen(Address, Port, listen =>
                 {
@@ -139,6 +141,29 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
         }
     }
 
+    /// <summary>Clients are made for Go's server, which takes far more than Kestrel does by default.</summary>
+    private static void UseLimitsOfGo(KestrelServerLimits limits)
+    {
+        // An exec has a whole script in its URL, and a token may list all groups of its user.
+        limits.MaxRequestLineSize = limits.MaxRequestHeadersTotalSize = limits.Http2.MaxRequestHeaderFieldSize = 1024 * 1024;
+        // Each impersonated group is a header. Go has no limit, but Kestrel's work grows with the square of their number.
+        limits.MaxRequestHeaderCount = 2048;
+        // A paused `kubectl logs | less` would lose its connection. Requests have their own deadlines.
+        limits.MinRequestBodyDataRate = limits.MinResponseDataRate = null;
+    }
+
+    private SslStreamCertificateContext ChainOf(X509Certificate2 own)
+    {
+        X509Certificate2Collection[] bundles = [.. ClientAuthorities.Select(file => file.Certificates)];
+        if (Chains.TryGetValue(own, out var known) && known.Bundles.SequenceEqual(bundles))
+            return known.Context;
+        X509Certificate2[] named = [.. bundles.SelectMany(bundle => bundle).DistinctBy(authority => authority.Subject)];
+        var trust = named is [] ? null : SslCertificateTrust.CreateForX509Collection(new(named), sendTrustInHandshake: true);
+        known = new(SslStreamCertificateContext.Create(own, Intermediates.Of(own), offline: true, trust), bundles);
+        Chains.AddOrUpdate(own, known);
+        return known.Context;
+    }
+
     private async ValueTask<SslServerAuthenticationOptions> OnHelloAsync(TlsHandshakeCallbackContext hello)
     {
         if (Handshakes is not null)
@@ -151,9 +176,7 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
         {
             EnabledSslProtocols = Tls.Protocols,
             CipherSuitesPolicy = Tls.Suites,
-            ServerCertificateContext = Chains.GetValue(Certificate(), own =>
-                SslStreamCertificateContext.Create(own, Intermediates.Of(own), offline: true)
-            ),
+            ServerCertificateContext = ChainOf(Certificate()),
             ClientCertificateRequired = RequestClientCertificate,
             // This chain decides nothing, and the machine's CAs would be sorted for each one.
             CertificateChainPolicy = OfflineTrust.Policy([]),
@@ -171,6 +194,8 @@ public sealed record SecureServing(IPAddress Address, int Port, Func<X509Certifi
             Intermediates.Keep(leaf, chain.ChainElements.Skip(1).Select(link => link.Certificate));
         return true;
     }
+
+    private sealed record Chain(SslStreamCertificateContext Context, X509Certificate2Collection[] Bundles);
 
     private sealed class NoLifetime : Microsoft.Extensions.Hosting.IHostLifetime
     {

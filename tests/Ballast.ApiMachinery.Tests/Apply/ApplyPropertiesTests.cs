@@ -90,7 +90,7 @@ public sealed class ApplyPropertiesTests
                     var entries = ManagedEntries.Read(next);
                     var mine = entries.GetValueOrDefault(new("me", ManagerId.Apply, "", ""))?.Fields ?? FieldSet.Empty;
                     var yours = entries.GetValueOrDefault(new("you", ManagerId.Update, "apps/v1", ""))?.Fields ?? FieldSet.Empty;
-                    return mine.Intersection(yours).IsEmpty;
+                    return mine.Overlap(yours).IsEmpty;
                 }
             );
 

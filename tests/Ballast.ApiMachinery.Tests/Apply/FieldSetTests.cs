@@ -48,9 +48,15 @@ public sealed class FieldSetTests
                 {
                     var (left, right) = (a.Paths().ToHashSet(), b.Paths().ToHashSet());
                     return a.Union(b).Paths().ToHashSet().SetEquals(left.Union(right))
-                        && a.Intersection(b).Paths().ToHashSet().SetEquals(left.Intersect(right))
+                        && a.Overlap(b)
+                            .Paths()
+                            .ToHashSet()
+                            .SetEquals(right.Where(path => left.Contains(path) || (HasBelow(left, path) && !HasBelow(right, path))))
                         && a.Difference(b).Paths().ToHashSet().SetEquals(left.Except(right))
                         && a.SetEquals(b) == left.SetEquals(right);
                 }
             );
+
+    private static bool HasBelow(HashSet<string> paths, string path) =>
+        paths.Any(other => other.StartsWith(path, StringComparison.Ordinal) && other[path.Length..] is ['.' or '[', ..]);
 }

@@ -170,7 +170,7 @@ public sealed class EscalationAndReviewTests : IAsyncLifetime
                 )
             ).Message
         );
-        Assert.Equal(500, (await Assert.ThrowsAsync<StatusException>(() => ActAsync(boss, ("Impersonate-Group", "dev")))).Code);
+        Assert.Equal(400, (await Assert.ThrowsAsync<StatusException>(() => ActAsync(boss, ("Impersonate-Group", "dev")))).Code);
     }
 
     private async Task<UserInfo> ActAsync(UserInfo user, params (string Name, string Value)[] headers)

@@ -226,7 +226,7 @@ public sealed class CustomResourceServerTests(TwoServers servers) : IClassFixtur
             (await _server.SendAsync(HttpMethod.Get, $"{_widgets.Path(ns)}/held")).Body["metadata"]!["deletionTimestamp"] is not null
         );
         await Eventually.TrueAsync(async () =>
-            (await _server.SendAsync(HttpMethod.Post, _widgets.Path(ns), _widgets.Widget("late"))).Code == HttpStatusCode.MethodNotAllowed
+            (await _server.SendAsync(HttpMethod.Post, _widgets.Path(ns), _widgets.Widget("late"))).Code == HttpStatusCode.Forbidden
         );
         var (code, _) = await _server.SendAsync(
             HttpMethod.Patch,
@@ -264,7 +264,7 @@ public sealed class CustomResourceServerTests(TwoServers servers) : IClassFixtur
             $"Widget.{_widgets.Group} \"b\" is invalid: [spec.replicas: Invalid value: \"string\": spec.replicas in body must be of "
                 + "type integer: \"string\", "
                 + "spec.color: Unsupported value: \"blue\": supported values: \"red\", \"green\", spec.parts[1]: Duplicate value: "
-                + "{\"name\":\"x\"}, spec.tags[1]: Duplicate value: \"t\"]",
+                + "{\"name\":\"x\"}, spec.tags[1]: Duplicate value: \"t\", .spec.replicas: Invalid value: should be an integer]",
             refused["message"]!.ToString()
         );
 

@@ -211,7 +211,9 @@ public abstract class ExtensionTest(ExtensionFixture fixture) : IAsyncLifetime
         await Eventually.TrueAsync(() =>
             (line = File.ReadAllText(fixture.Pki.PathOf("audit.log")).Split('\n').SkipLast(1).FirstOrDefault(IsOfRequest)) is not null
         );
-        return JsonNode.Parse(line!)!.AsObject().Object("annotations");
+        var annotations = JsonNode.Parse(line!)!.AsObject().Object("annotations");
+        annotations?.Remove("apiserver.latency.k8s.io/total"); // on a slow machine
+        return annotations;
 
         bool IsOfRequest(string text) =>
             text.Contains(id, StringComparison.Ordinal) && text.Contains("ResponseComplete", StringComparison.Ordinal);

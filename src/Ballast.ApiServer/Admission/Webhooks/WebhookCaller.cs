@@ -38,7 +38,7 @@ internal sealed class WebhookCaller(FailSafe? failSafe, TimeProvider time, ILogg
                 failure.Message
             );
             var rejection = StatusException.Internal($"failed calling webhook \"{webhook.Name}\": {failure.Message}");
-            return new(webhook, Rejection: webhook.FailsOpen ? null : rejection);
+            return new(webhook, Rejection: webhook.FailsOpen ? null : rejection) { FailureCode = failure.Code };
         }
 
         async Task<WebhookVerdict> ReviewAsync(TimeSpan? connectWithin, CancellationToken token)

@@ -69,7 +69,7 @@ internal static class WebhookMetrics
     public static void Called(Webhook webhook, string operation, WebhookVerdict verdict, TimeSpan elapsed)
     {
         var rejected = verdict.Rejection is null ? "false" : "true";
-        var code = $"{(verdict.HasFailed ? 503 : verdict.Rejection?.Code ?? 200)}";
+        var code = $"{(verdict.HasFailed ? verdict.FailureCode : verdict.Rejection?.Code ?? 200)}";
         Duration.WithLabels(webhook.Name, TypeOf(webhook), operation, rejected).Observe(elapsed.TotalSeconds);
         Requests.WithLabels(webhook.Name, TypeOf(webhook), operation, code, rejected).Inc();
         if (verdict.Rejection is not null)

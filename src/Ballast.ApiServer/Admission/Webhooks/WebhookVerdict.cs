@@ -23,6 +23,9 @@ internal sealed record WebhookVerdict(
 
     public bool HasFailed => Response is null;
 
+    /// <inheritdoc cref="WebhookException.Code"/>
+    public int FailureCode { get; init; } = 503;
+
     /// <exception cref="WebhookException">The response breaks the protocol.</exception>
     public static WebhookVerdict Read(Webhook webhook, JsonObject response)
     {

@@ -77,7 +77,7 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
         if (spec["preserveUnknownFields"].IsTrue)
             spec["preserveUnknownFields"]
                 .Invalid("cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead");
-        CheckNames(names);
+        CheckNames(names, areRequired: true);
         CustomResourceVersionChecks.Check(spec["versions"]);
         CheckConversion(spec["conversion"]);
     }
@@ -121,11 +121,11 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
         ApiApproval.Check(document);
     }
 
-    private static void CheckNames(Field names)
+    internal static void CheckNames(Field names, bool areRequired)
     {
         foreach (var field in (ReadOnlySpan<string>)["plural", "singular", "kind", "listKind"])
         {
-            if (!names[field].Required())
+            if (areRequired ? !names[field].Required() : names[field].Text.Length == 0)
                 continue;
             var mixedCase = field is "kind" or "listKind";
             var problems = string.Join(',', NameRules.Dns1035Label(mixedCase ? names[field].Text.ToLowerInvariant() : names[field].Text));

@@ -81,6 +81,37 @@ public sealed partial class WriteTests(WriteTests.OwnServer fixture) : IClassFix
         Assert.DoesNotContain("f:labels", answer.Body.ToJsonString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_claim_does_not_get_around_the_quota_of_an_extended_resource()
+    {
+        var ns = await NamespaceAsync();
+        var (quotas, claims) = (CollectionOf("resourcequotas", ns), CollectionOf("resourceclaims", ns));
+        await SendAsync(
+            HttpMethod.Post,
+            CollectionOf("deviceclasses", ns),
+            Parse("{metadata: {name: c}, spec: {extendedResourceName: a.io/b}}")
+        );
+        await SendAsync(HttpMethod.Post, quotas, Parse("{metadata: {name: a}}"));
+        await SendAsync(
+            HttpMethod.Patch,
+            $"{quotas}/a/status",
+            Parse("{status: {hard: {requests.a.io/b: 1}, used: {requests.a.io/b: 0}}}")
+        );
+        var pod = await SendAsync(
+            HttpMethod.Post,
+            CollectionOf("pods", ns),
+            Parse("{metadata: {name: a}, spec: {containers: [{name: a, image: a, resources: {limits: {a.io/b: 1}}}]}}")
+        );
+        var claim = Parse(
+            "{spec: {devices: {$DEVICES}}, metadata: {generateName: a, "
+                + "annotations: {resource.kubernetes.io/extended-resource-claim: 'true'}, "
+                + $"ownerReferences: [{{apiVersion: v1, kind: Pod, name: a, uid: {pod.Body.Uid}, controller: true}}]}}}}"
+        );
+
+        Assert.Equal(201, (await SendAsync(HttpMethod.Post, claims, claim)).Code);
+        Assert.Contains("exceeded quota", (await SendAsync(HttpMethod.Post, claims, claim)).Messages, StringComparison.Ordinal);
+    }
+
     private async Task<string> NamespaceAsync()
     {
         var name = await fixture.Server.NamespaceAsync();

@@ -76,6 +76,8 @@ internal static class Writes
         {spec: {schedulingGates: [name: a], affinity: $NODES}} -> patch {spec: {affinity: null}} => 422 no additions/deletions
         {spec: {schedulingGates: [name: a], affinity: $NODES}} -> patch {spec: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [matchExpressions: [{key: b, operator: Exists}]]}}}}} => 422 only additions are allowed
         {metadata: {annotations: {kubernetes.io/config.mirror: a}}, spec: {nodeName: a, resourceClaims: [{name: c, resourceClaimName: c}]}} => 422 static pods do not support resource claims
+        {spec: {restartPolicy: Always, $INIT}} => 422 for non-sidecar initContainers
+        {spec: {hostUsers: false, volumes: [{name: v, persistentVolumeClaim: {claimName: c}}], $BLOCK}} => 422 volumeDevices: Forbidden: when `hostUsers` is false
         {spec: {resources: {requests: {cpu: 1}}, containers: [{name: a, image: a, resources: {requests: {ephemeral-storage: 1Gi}}}]}} => {}
 
         # deployments spec: {selector: {matchLabels: {a: b}}, $T}
@@ -83,8 +85,10 @@ internal static class Writes
         {} -> status {status: {terminatingReplicas: -1}} => 422 status.terminatingReplicas
         {} -> status {status: {collisionCount: 1}} -> status {status: {collisionCount: null}} => 422 cannot be decremented
         {} -> scale {spec: {replicas: -1}} => 422 spec.replicas
+        {spec: {template: {spec: {$INIT}}}} => 422 for non-sidecar initContainers
 
         # statefulsets spec: {selector: {matchLabels: {a: b}}, $T}
+        {metadata: {name: a.b}} => 422 must not contain dots
         {spec: {revisionHistoryLimit: -1}} => 201 a negative value retains all
         {spec: {template: {spec: {containers: [name: a]}}}} => 422 image: Required value
         {spec: {template: {spec: {hostname: $(NAME), subdomain: a.b}}}} => {}

@@ -1,13 +1,15 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
+using Ballast.ApiMachinery.ResourceQuotas;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 
 /// <summary>What a write asks of the quotas in its namespace.</summary>
-internal sealed class Charge(AdmissionAttributes write, DateTime now)
+/// <param name="extended">A ResourceClaim's <see cref="ExtendedDeviceUsage"/>.</param>
+internal sealed class Charge(AdmissionAttributes write, DateTime now, Dictionary<string, Quantity>? extended = null)
 {
-    private readonly ObjectUsage _usage = ObjectUsage.Of(write.Definition.GroupResource, write.Document!, now);
+    private readonly ObjectUsage _usage = ObjectUsage.Of(write.Definition.GroupResource, write.Document!, now).With(extended);
     private readonly ObjectUsage? _before = write.Old is { } old ? ObjectUsage.Of(write.Definition.GroupResource, old, now) : null;
 
     public string Namespace => write.Request.Namespace;

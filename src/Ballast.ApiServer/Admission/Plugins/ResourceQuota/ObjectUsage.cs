@@ -16,6 +16,15 @@ internal sealed record ObjectUsage(Func<string, bool> Tracks, IReadOnlyDictionar
     /// <summary>Missing values that are required if a quota has these names; null if nothing is missing.</summary>
     public Func<IReadOnlyCollection<string>, string?> Missing { get; private init; } = _ => null;
 
+    public ObjectUsage With(Dictionary<string, Quantity>? more) =>
+        more is null
+            ? this
+            : this with
+            {
+                Tracks = name => Tracks(name) || more.ContainsKey(name),
+                Amounts = Amounts.Concat(more).ToDictionary(),
+            };
+
     public static ObjectUsage Of(GroupResource resource, JsonObject document, DateTime now)
     {
         if (resource == new GroupResource("", "pods"))

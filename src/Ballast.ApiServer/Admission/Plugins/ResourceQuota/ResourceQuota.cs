@@ -1,6 +1,11 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Quantities;
+using Ballast.ApiMachinery.ResourceQuotas;
 using Ballast.ApiServer.Registry;
+using Ballast.ApiServer.Storage;
+using k8s.Models;
 
 namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 
@@ -10,6 +15,8 @@ namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
 /// </summary>
 internal sealed class ResourceQuota(QuotaConfiguration? configuration, AdmissionObjects objects, TimeProvider time) : IValidatingAdmission
 {
+    private static readonly GroupResource Claims = new("resource.k8s.io", "resourceclaims");
+
     private readonly QuotaLedger _ledger = new(objects);
 
     public string Name => "ResourceQuota";
@@ -23,8 +30,26 @@ internal sealed class ResourceQuota(QuotaConfiguration? configuration, Admission
             return;
         var quotas = await objects.ListStoredAsync(QuotaLedger.Quotas, ns, cancel);
         configuration?.RequireQuota(attributes, quotas.Select(quota => new ChargedQuota(quota.ToDocument())), time.GetUtcNow().UtcDateTime);
-        if (quotas.Count > 0)
-            attributes.Charge = await _ledger.AdmitAsync(new Charge(attributes, time.GetUtcNow().UtcDateTime), cancel);
+        if (quotas.Count == 0)
+            return;
+        var now = time.GetUtcNow().UtcDateTime;
+        var extended = attributes.Definition.GroupResource == Claims ? await ExtendedUsageAsync(attributes.Document!, now, cancel) : null;
+        attributes.Charge = await _ledger.AdmitAsync(new Charge(attributes, now, extended), cancel);
+    }
+
+    private async Task<Dictionary<string, Quantity>> ExtendedUsageAsync(JsonObject document, DateTime now, CancellationToken cancel)
+    {
+        var claim = document.Deserialize<Resourcev1ResourceClaim>()!;
+        var classes = await objects.ListAsync(new(Claims.Group, "deviceclasses"), "", cancel);
+        var pod = ExtendedDeviceUsage.PodOf(claim) is { } owner
+            ? await objects.FindNewestAsync(new("", "pods"), document.Namespace, owner.Name, cancel)
+            : null;
+        var others = pod is null ? [] : await objects.ListAsync(Claims, document.Namespace, cancel, ReadConsistency.Linearizable);
+        return new ExtendedDeviceUsage(
+            name => classes.FirstOrDefault(c => c.Name == name)?.Deserialize<V1DeviceClass>(),
+            _ => pod?.Deserialize<V1Pod>(),
+            others.Select(other => other.Deserialize<Resourcev1ResourceClaim>()!)
+        ).Of(claim, now);
     }
 
     private static bool MayTake(AdmissionAttributes write) =>
