@@ -87,12 +87,13 @@ internal sealed class ManagedEntries : Dictionary<ManagerId, ManagedEntry>
     private void Cap()
     {
         var updaters = this.Where(e => e.Key.Operation == ManagerId.Update && e.Key.Subresource.Length == 0)
-            .OrderBy(e => e.Value.Time, StringComparer.Ordinal)
+            .OrderBy(e => e.Key.Name != AncientChanges)
+            .ThenBy(e => e.Value.Time, StringComparer.Ordinal)
             .ToArray();
         if (updaters.Length <= MaxUpdateManagers)
             return;
         // All at once, because a client can send thousands of entries.
-        foreach (var ancient in updaters[..^MaxUpdateManagers].GroupBy(e => e.Key with { Name = AncientChanges }))
+        foreach (var ancient in updaters[..^(MaxUpdateManagers - 1)].GroupBy(e => e.Key with { Name = AncientChanges }))
         {
             var older = this.GetValueOrDefault(ancient.Key)?.Fields ?? FieldSet.Empty;
             foreach (var (id, _) in ancient)

@@ -29,6 +29,9 @@ public static class StoredJson
         ["StorageVersionMigration"] = "storagemigration.k8s.io/v1beta1",
     };
 
+    private static ReadOnlySpan<byte> BetaDefinition =>
+        """{"kind":"CustomResourceDefinition","apiVersion":"apiextensions.k8s.io/v1beta1","""u8;
+
     /// <summary>JSON that this server wrote is returned as it is.</summary>
     /// <param name="value">JSON or protobuf, not encrypted.</param>
     /// <exception cref="FormatException">It is damaged, or it is protobuf of a kind that is not built in.</exception>
@@ -37,7 +40,7 @@ public static class StoredJson
         var bytes = value.Span;
         var isProtobuf = bytes.StartsWith(ProtobufObject.Magic);
         // Upstream starts built-in kinds like this, and ends them with one line break where we put a write mark.
-        if (!isProtobuf && !(bytes.EndsWith("}\n"u8) && bytes.StartsWith("{\"kind\""u8)))
+        if (!isProtobuf && !(bytes.EndsWith("}\n"u8) && bytes.StartsWith("{\"kind\""u8)) && !bytes.StartsWith(BetaDefinition))
             return value;
         var document = isProtobuf ? ProtobufObject.Decode(bytes, ServedVersion) : JsonText.Parse(bytes)!.AsObject();
         document["apiVersion"] = ServedVersion(document.ApiVersion, document.Kind);
@@ -91,6 +94,7 @@ public static class StoredJson
     // This only adds the fields of v1. TypedForm drops those of v1beta1.
     private static void ConvertDefinition(JsonObject spec)
     {
+        spec.SetDefault("preserveUnknownFields", true);
         foreach (var version in ObjectsIn(spec["versions"]))
         {
             foreach (var (shared, own) in VersionFields)

@@ -45,6 +45,15 @@ public static class SchemaReader
         return Read(whole, "", name => SchemaCatalog.BuiltIn[name]);
     }
 
+    /// <summary>Changes a schema so that it prunes nothing.</summary>
+    public static JsonObject PreservingAll(JsonObject schema)
+    {
+        foreach (var child in Children(schema))
+            _ = PreservingAll(child);
+        schema["x-kubernetes-preserve-unknown-fields"] = true;
+        return schema;
+    }
+
     /// <summary>Embedded resources have those fields too. Metadata for which the CRD has defaults keeps the CRD's schema.</summary>
     private static void CompleteEmbedded(JsonObject schema)
     {

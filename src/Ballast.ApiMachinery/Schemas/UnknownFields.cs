@@ -77,7 +77,10 @@ public static class UnknownFields
         HashSet<string>? unknown = null;
         foreach (var (name, child) in value)
         {
-            var known = schema.Field(name) ?? (isResource ? Envelope(name) : null);
+            var known =
+                schema.EmbeddedResource && name == "metadata"
+                    ? SchemaCatalog.ObjectMeta
+                    : schema.Field(name) ?? (isResource ? Envelope(name) : null);
             if (known is not null)
             {
                 any |= child is JsonObject or JsonArray && Walk(child, known, path.Child(name), found, prune, isResource: false);

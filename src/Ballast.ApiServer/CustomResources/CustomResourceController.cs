@@ -128,7 +128,7 @@ internal sealed class CustomResourceController(
         {
             await WriteStatusAsync(crd, current => ClaimsIn(group).Settle(current, time.GetUtcNow()), cancel);
         }
-        else if (CustomResourceConditions.IsTrue(crd, "NamesAccepted") && !CustomResourceConditions.IsTrue(crd, "Established"))
+        else if (crd.Condition("Established").Text("reason") == "Installing")
         {
             await WaitForOtherServersAsync(crd, cancel);
             await WriteStatusAsync(crd, Establish, cancel);

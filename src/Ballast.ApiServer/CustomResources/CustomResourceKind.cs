@@ -65,10 +65,11 @@ internal static class CustomResourceKind
         var (group, name) = (crd.Text("spec", "group"), version.Text("name"));
         var names = crd.Object("status", "acceptedNames");
         var kind = new GroupVersionKind(group, name, names.Text("kind"));
-        var validation = new CustomValidation(schema);
+        var validation = new CustomValidation(schema, kind.GroupVersion.ToString());
+        var form = new StoredForm(schema, conversion is WebhookConversion ? null : stored.Schemas);
         var hasStatus = version.Has("subresources", "status");
         var scale = version.Object("subresources", "scale") is { } paths ? CustomScale.From(paths) : null;
-        var strategy = new CustomResourceStrategy(schema, validation, hasStatus, scale);
+        var strategy = new CustomResourceStrategy(form, validation, hasStatus, scale);
         return new()
         {
             Group = group,
@@ -85,7 +86,7 @@ internal static class CustomResourceKind
             StoragePrefix = StoragePrefix(crd),
             Strategy = strategy,
             Conversion = conversion,
-            Subresources = Subresources(kind, hasStatus ? new CustomStatusStrategy(schema, validation, scale) : null, scale)
+            Subresources = Subresources(kind, hasStatus ? new CustomStatusStrategy(form, validation, scale) : null, scale)
                 .ToDictionary(s => s.Name),
             SelectableFields = SelectableFields(version),
             Versions =
@@ -95,7 +96,7 @@ internal static class CustomResourceKind
                     SchemaName = $"{string.Join('.', group.Split('.').Reverse())}.{name}.{kind.Kind}",
                     CustomSchema = schema,
                     DeprecationWarning = Deprecation(crd, version, kind),
-                    FromStorage = document => Read(document, kind, schema.Value),
+                    FromStorage = document => Read(document, kind, form),
                     // With a webhook, the ConvertingStore does it.
                     ToStorage = conversion is WebhookConversion ? document => document : null,
                 },
@@ -111,10 +112,10 @@ internal static class CustomResourceKind
             yield return new("status", kind, FieldVerbs, new FieldSubresource(status));
     }
 
-    private static JsonObject Read(JsonObject stored, GroupVersionKind kind, Schema schema)
+    private static JsonObject Read(JsonObject stored, GroupVersionKind kind, StoredForm form)
     {
+        form.BringUpToDate(stored);
         stored["apiVersion"] = kind.GroupVersion.ToString();
-        StoredForm.BringUpToDate(stored, schema);
         return stored;
     }
 

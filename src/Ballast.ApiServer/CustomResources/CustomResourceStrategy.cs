@@ -7,11 +7,10 @@ using Ballast.ApiServer.Registry;
 namespace Ballast.ApiServer.CustomResources;
 
 /// <summary>The strategy of a custom resource at one version: all it knows comes from the schema.</summary>
-/// <param name="schema">The version's schema.</param>
 /// <param name="validation">What objects must conform to.</param>
 /// <param name="hasStatus">Is <c>status</c> kept apart from the rest?</param>
 /// <param name="scale">Null if the version has no scale.</param>
-internal sealed class CustomResourceStrategy(CustomSchema schema, CustomValidation validation, bool hasStatus, CustomScale? scale)
+internal sealed class CustomResourceStrategy(StoredForm form, CustomValidation validation, bool hasStatus, CustomScale? scale)
     : IResourceStrategy
 {
     public bool AllowUnconditionalUpdate => false;
@@ -25,9 +24,9 @@ internal sealed class CustomResourceStrategy(CustomSchema schema, CustomValidati
             .Where(field => field is not ("metadata" or "apiVersion" or "kind") && !(hasStatus && field == "status"))
             .Any(field => !JsonEquality.Equal(document[field], old[field]));
 
-    public void BringUpToDate(JsonObject stored) => StoredForm.BringUpToDate(stored, schema.Value);
+    public void BringUpToDate(JsonObject stored) => form.BringUpToDate(stored);
 
-    public void Default(JsonObject document) => SchemaDefaults.Apply(document, schema.Value);
+    public void Default(JsonObject document) => form.Default(document);
 
     public void PrepareForCreate(JsonObject document)
     {
@@ -36,7 +35,7 @@ internal sealed class CustomResourceStrategy(CustomSchema schema, CustomValidati
     }
 
     public IEnumerable<FieldError> Validate(JsonObject document) =>
-        Validate(SchemaValidator.Validate(document, validation.Schema), document, null);
+        validation.AsServed(document, null, () => Validate(SchemaValidator.Validate(document, validation.Schema), document, null));
 
     public void PrepareForUpdate(JsonObject document, JsonObject old)
     {
@@ -45,7 +44,13 @@ internal sealed class CustomResourceStrategy(CustomSchema schema, CustomValidati
     }
 
     public IEnumerable<FieldError> ValidateUpdate(JsonObject document, JsonObject old) =>
-        Validate(SchemaValidator.ValidateUpdate(document, old, validation.Schema), document, old);
+        validation.AsServed(document, old, () => Validate(SchemaValidator.ValidateUpdate(document, old, validation.Schema), document, old));
+
+    public IEnumerable<string> Warnings(JsonObject document, JsonObject? old) =>
+        from name in document.Finalizers.Except(old?.Finalizers ?? []).Where(MetadataValidation.LacksDomain).Take(FieldProblems.MaxCount)
+        let path = name.Contains('.', StringComparison.Ordinal) ? " including a path (/)" : ""
+        select $"metadata.finalizers: \"{name}\": prefer a domain-qualified finalizer name{path} to avoid accidental conflicts with "
+            + "other finalizer writers";
 
     private IEnumerable<FieldError> Validate(IEnumerable<FieldError> found, JsonObject document, JsonObject? old)
     {

@@ -27,7 +27,7 @@ internal sealed class CustomScale(string[] selector) : WorkloadScale(parent => s
 
     /// <summary>The values at these paths must be valid for a Scale, unless they were stored so.</summary>
     public IEnumerable<FieldError> Validate(JsonObject document, JsonObject? old) =>
-        Errors(document).Except(old is null ? [] : Errors(old));
+        Errors(document).Except(old is null ? [] : Errors(old)).Select(error => error with { IsRestorable = true });
 
     private IEnumerable<FieldError> Errors(JsonObject document) =>
         Replicas(document, SpecReplicas)

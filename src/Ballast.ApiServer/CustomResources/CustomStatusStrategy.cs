@@ -7,7 +7,7 @@ using Ballast.ApiServer.Registry;
 namespace Ballast.ApiServer.CustomResources;
 
 /// <summary>Writes of a custom resource's <c>status</c>: nothing else changes, not even metadata, except managedFields.</summary>
-internal sealed class CustomStatusStrategy(CustomSchema schema, CustomValidation validation, CustomScale? scale) : IResourceStrategy
+internal sealed class CustomStatusStrategy(StoredForm form, CustomValidation validation, CustomScale? scale) : IResourceStrategy
 {
     public bool AllowUnconditionalUpdate => false;
 
@@ -15,9 +15,9 @@ internal sealed class CustomStatusStrategy(CustomSchema schema, CustomValidation
 
     public bool IsNewGeneration(JsonObject document, JsonObject old) => false;
 
-    public void BringUpToDate(JsonObject stored) => StoredForm.BringUpToDate(stored, schema.Value);
+    public void BringUpToDate(JsonObject stored) => form.BringUpToDate(stored);
 
-    public void Default(JsonObject document) => SchemaDefaults.Apply(document, schema.Value);
+    public void Default(JsonObject document) => form.Default(document);
 
     public void PrepareForUpdate(JsonObject document, JsonObject old)
     {
@@ -32,7 +32,10 @@ internal sealed class CustomStatusStrategy(CustomSchema schema, CustomValidation
         document["metadata"] = metadata;
     }
 
-    public IEnumerable<FieldError> ValidateUpdate(JsonObject document, JsonObject old)
+    public IEnumerable<FieldError> ValidateUpdate(JsonObject document, JsonObject old) =>
+        validation.AsServed(document, old, () => Errors(document, old));
+
+    private IEnumerable<FieldError> Errors(JsonObject document, JsonObject old)
     {
         // Only the status: a spec that a newer schema requires is not its writer's to add.
         var errors = SchemaValidator

@@ -25,7 +25,12 @@ internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IRea
             new()
             {
                 ["metadata"] = crd.Metadata.DeepClone(),
-                ["spec"] = new JsonObject { ["group"] = crd.Text("spec", "group"), ["names"] = crd.Node("spec", "names")?.DeepClone() },
+                ["spec"] = new JsonObject
+                {
+                    ["group"] = crd.Text("spec", "group"),
+                    ["names"] = crd.Node("spec", "names")?.DeepClone(),
+                    ["conversion"] = crd.Node("spec", "conversion")?.DeepClone(),
+                },
                 ["status"] = crd["status"]?.DeepClone(),
             },
             now
@@ -54,9 +59,13 @@ internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IRea
         else
             changed |= CustomResourceConditions.Set(crd, "NamesAccepted", "True", "NoConflicts", "no conflicts found", now);
         if (!CustomResourceConditions.IsTrue(crd, "Established"))
-            changed |= conflict is null
-                ? CustomResourceConditions.Set(crd, "Established", "False", "Installing", "the initial names have been accepted", now)
-                : CustomResourceConditions.Set(crd, "Established", "False", "NotAccepted", "not all names are accepted", now);
+        {
+            var (why, text) =
+                conflict is not null ? ("NotAccepted", "not all names are accepted")
+                : CustomResourceDefinitionStrategy.HasInvalidBundle(crd) ? ("InvalidCABundle", "The conversion webhook CABundle is invalid")
+                : ("Installing", "the initial names have been accepted");
+            changed |= CustomResourceConditions.Set(crd, "Established", "False", why, text, now);
+        }
         return changed;
 
         void Claim(string field, string conflictReason, bool isKind)

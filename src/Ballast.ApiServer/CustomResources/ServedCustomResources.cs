@@ -99,7 +99,7 @@ internal sealed class ServedCustomResources(
 
     private static bool IsUnestablished(StoredCrd? crd) =>
         crd is { Outline.IsBeingDeleted: false }
-        && crd.Outline.Condition("NamesAccepted").Text("status") != "False"
+        && crd.Outline.Condition("Established").Text("reason") is "" or "Installing"
         && !CustomResourceConditions.IsTrue(crd.Outline, "Established");
 
     private static CrdsByGroup With(CrdsByGroup groups, string name, StoredCrd? crd)

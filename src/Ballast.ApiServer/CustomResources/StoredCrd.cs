@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.CustomResources;
@@ -23,7 +24,12 @@ internal sealed record StoredCrd(JsonObject Outline, IReadOnlyDictionary<string,
             {
                 var rest = Without(version, "schema");
                 versions.Add((JsonNode)rest);
-                schemas[rest.Text("name")] = new(BytesOf(Field(Field(version, "schema"), "openAPIV3Schema"), json));
+                var schema = new CustomSchema(BytesOf(Field(Field(version, "schema"), "openAPIV3Schema"), json));
+                // A CRD from the days of v1beta1 prunes nothing, and may have no schema at all.
+                schemas[rest.Text("name")] =
+                    Field(spec, "preserveUnknownFields").ValueKind == JsonValueKind.True
+                        ? new(Documents.Encode(SchemaReader.PreservingAll(schema.ToDocument())))
+                        : schema;
             }
         }
         var outline = Without(crd, "metadata", "spec");

@@ -1,19 +1,29 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.CustomResources;
 
 /// <summary>Stored objects may predate the current schema.</summary>
-internal static class StoredForm
+/// <param name="served">The schema of the version that clients see.</param>
+/// <param name="stored">By version. Null if the objects come from a conversion webhook's cache, which has set their defaults.</param>
+internal sealed class StoredForm(CustomSchema served, IReadOnlyDictionary<string, CustomSchema>? stored)
 {
-    /// <summary>
-    /// Converts <paramref name="stored"/> to what clients see: without the fields that the schema does not know, and with its defaults.
-    /// </summary>
-    public static void BringUpToDate(JsonObject stored, Schema schema)
+    /// <summary>Gives it the defaults of the version that it is stored in, and prunes what the served one does not know.</summary>
+    public void BringUpToDate(JsonObject document)
     {
-        DocumentTypes.Repair(stored, schema);
-        _ = UnknownFields.Prune(stored, schema);
-        SchemaDefaults.Apply(stored, schema);
+        DocumentTypes.Repair(document, served.Value);
+        if (stored?.GetValueOrDefault(GroupVersion.Parse(document.ApiVersion).Version, served) is { } own)
+            SchemaDefaults.Apply(document, own.Value);
+        _ = UnknownFields.Prune(document, served.Value);
+    }
+
+    /// <summary>The defaults of a write. Those of an embedded resource's metadata may have unknown fields.</summary>
+    public void Default(JsonObject document)
+    {
+        SchemaDefaults.Apply(document, served.Value);
+        if (EmbeddedObjects.In(document, served.Value).Any())
+            _ = UnknownFields.Prune(document, served.Value);
     }
 }

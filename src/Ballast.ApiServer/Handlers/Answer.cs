@@ -92,8 +92,7 @@ internal static class Answer
     {
         if (failure.RetryAfterSeconds is > 0 and var seconds)
             request.Http.Response.Headers.RetryAfter = seconds.ToString(System.Globalization.CultureInfo.InvariantCulture);
-        var format = MediaTypes.PrefersProtobuf(request.Http.Request) ? WireFormat.Protobuf : WireFormat.Json;
-        return DocumentAsync(request, failure.Code, failure.ToDocument(), format);
+        return DocumentAsync(request, failure.Code, failure.ToDocument(), MediaTypes.FormatOfErrors(request.Http.Request));
     }
 
     /// <summary>Plain text, as the answers outside the API are.</summary>

@@ -73,7 +73,7 @@ public static class MediaTypes
                 default:
                     continue;
             }
-            if (!parameters.TryGetValue("as", out var shape))
+            if (!parameters.TryGetValue("as", out var shape) && !parameters.ContainsKey("g"))
                 return new(format, ObjectShape.Full, "");
             if (
                 !shapes
@@ -95,6 +95,11 @@ public static class MediaTypes
         }
         throw StatusException.NotAcceptable(hasProtobuf ? [.. Served, ProtobufObject.MediaType] : Served);
     }
+
+    internal static WireFormat FormatOfErrors(HttpRequest request) =>
+        PrefersProtobuf(request) ? WireFormat.Protobuf
+        : Ordered(request.Headers.Accept.ToString()).FirstOrDefault().Type == Yaml ? WireFormat.Yaml
+        : WireFormat.Json;
 
     /// <summary>Whether plain protobuf comes first in the Accept header, as it does with client-go.</summary>
     public static bool PrefersProtobuf(HttpRequest request) =>

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
+using Ballast.ApiMachinery.Validation;
 
 namespace Ballast.ApiServer.Handlers;
 
@@ -46,7 +47,7 @@ internal static class ObjectBody
                     + $"{{ APIVersion string \"json:\\\"apiVersion,omitempty\\\"\"; Kind string \"json:\\\"kind,omitempty\\\"\" }} "
                     + $"({Convert.ToHexStringLower(bytes.Span[..Math.Min(20, bytes.Length)])})"
             );
-        CheckKind(document, kind);
+        CheckKind(document, expected);
         request.AuditedBodies?.Received(document);
         FieldChecks.Apply(document, expected, validation, body.Duplicates, request.Warnings);
         return (document, Again);
@@ -54,23 +55,35 @@ internal static class ObjectBody
         JsonObject Again()
         {
             var copy = RequestBody.Decode(bytes, format).Document!.AsObject();
-            CheckKind(copy, kind);
+            CheckKind(copy, expected);
             FieldChecks.Apply(copy, expected, FieldValidation.Ignore, [], []);
             return copy;
         }
     }
 
     /// <summary>Fills in kind and apiVersion, or refuses those of another kind.</summary>
-    public static void CheckKind(JsonObject document, GroupVersionKind kind)
+    public static void CheckKind(JsonObject document, BodyKind expected)
     {
+        var kind = expected.Kind;
+
         // In front, where every other object has them.
-        if (document["apiVersion"] is null)
+        if (
+            document["apiVersion"] is null
+            || document.StringAt("apiVersion") == ""
+            || (kind.Group.Length == 0 && document.ApiVersion == "/v1")
+        )
             PutFirst(document, "apiVersion", kind.GroupVersion.ToString());
-        if (document["kind"] is null)
+        if (document["kind"] is null || document.StringAt("kind") == "")
             PutFirst(document, "kind", kind.Kind);
         if (document.ApiVersion != kind.GroupVersion.ToString())
             throw StatusException.BadRequest(
                 $"the API version in the data ({document.ApiVersion}) does not match the expected API version ({kind.GroupVersion})"
+            );
+        if (document.Kind != kind.Kind && expected.IsCustom)
+            throw StatusException.Invalid(
+                new(kind.Group, document.Kind),
+                document.Name,
+                [FieldError.Invalid(FieldPath.Of("kind"), document.Kind, $"must be {kind.Kind}")]
             );
         if (document.Kind != kind.Kind)
             throw StatusException.BadRequest(

@@ -1,6 +1,7 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
+using Ballast.ComponentBase.Serving;
 
 namespace Ballast.ApiServer.Handlers;
 
@@ -11,6 +12,8 @@ internal sealed class ReadHandlers(ObjectResponder responder)
     {
         var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var query = request.Http.Request.Query;
+        if (query.Flag("export") == true)
+            throw StatusException.BadRequest("the export parameter, deprecated since v1.14, is no longer supported");
         var asked = query["resourceVersion"].ToString();
         var version = ListOptions.ParseVersion(asked);
         var stored = await FindAsync(scope, request.Info, asked.Length > 0, version, request.Cancel);

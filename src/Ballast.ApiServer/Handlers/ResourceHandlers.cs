@@ -36,7 +36,7 @@ public sealed class ResourceHandlers
         _watch = new(responder, minimumWatch, gates?.IsEnabled(KnownFeatures.WatchListCompression) == true, time);
         _writes = new(responder, catalog, time);
         _deletes = new(responder, gates?.IsEnabled(KnownFeatures.UnsafeDeletion) == true);
-        _subresources = new(_reads, _writes, admission);
+        _subresources = new(responder, _reads, _writes, admission);
         _virtual = new(responder, admission);
     }
 
@@ -115,7 +115,7 @@ public sealed class ResourceHandlers
             throw StatusException.PathNotFound();
         if (definition.Namespaced && info.Namespace.Length == 0)
         {
-            if (named)
+            if (named || (definition.Conversion is not null && info.Verb is not ("list" or "watch")))
                 throw StatusException.PathNotFound();
             if (info.Verb is not ("list" or "watch"))
                 throw StatusException.MethodNotAllowed();

@@ -5,7 +5,7 @@ using Ballast.ApiServer.Registry;
 namespace Ballast.ApiServer.Handlers;
 
 /// <summary>The paths below an object, each served as its handler's kind says.</summary>
-internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writes, IWriteAdmission admission)
+internal sealed class SubresourceHandlers(ObjectResponder responder, ReadHandlers reads, WriteHandlers writes, IWriteAdmission admission)
 {
     public Task ServeAsync(ApiRequest request, ResourceScope scope)
     {
@@ -44,14 +44,20 @@ internal sealed class SubresourceHandlers(ReadHandlers reads, WriteHandlers writ
         await connected.ConnectAsync(request.Http, target, options ?? [], request.Cancel);
     }
 
-    private static async Task GetAsync(ApiRequest request, ResourceScope scope, IProjectedSubresource projected)
+    private async Task GetAsync(ApiRequest request, ResourceScope scope, IProjectedSubresource projected)
     {
-        var media = MediaTypes.Negotiate(request.Http.Request, scope, shapes: false);
+        var media = MediaTypes.Negotiate(request.Http.Request, scope);
         var stored = await ReadHandlers.FindAsync(scope, request.Info, cached: false, 0, request.Cancel);
         var parent = scope.Decode(stored);
         if (projected.MissingField(parent) is { } missing)
             throw StatusException.Internal($"the spec replicas field \"{missing}\" does not exist");
-        await Answer.DocumentAsync(request, 200, projected.Read(parent), media.Format);
+        if (media.Shape == ObjectShape.Full)
+        {
+            await Answer.DocumentAsync(request, 200, projected.Read(parent), media.Format);
+            return;
+        }
+        var view = scope with { Version = scope.Version with { Columns = projected.Columns, FromStorage = document => document } };
+        await responder.ObjectAsync(request, view, media, 200, new(stored.Key, stored.Version, Documents.Encode(projected.Read(parent))));
     }
 
     private async Task WriteAsync(ApiRequest request, ResourceScope scope, Subresource subresource, IProjectedSubresource projected)

@@ -84,8 +84,13 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
         JsonObject configuration
     )
     {
+        // Only a new object needs its name in the body.
+        var isNamed = configuration.Name.Length > 0;
+        if (!isNamed && configuration["metadata"] is null or JsonObject)
+            configuration.Name = request.Info.Name;
         Check(request, scope, scope.Body, options, patch, configuration);
-        return Merging(request, scope, options, configuration);
+        var merge = Merging(request, scope, options, configuration);
+        return current => current is not null || isNamed ? merge(current) : throw StatusException.BadRequest("name must be provided");
     }
 
     /// <summary>
@@ -136,7 +141,7 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
         // Upstream decodes it into the kind of the path. Ansible relies on that when it sends a Deployment to its scale.
         if (patch.Type == MediaTypes.StrategicMergePatch)
             (document["kind"], document["apiVersion"]) = (kind.Kind.Kind, kind.Kind.GroupVersion.ToString());
-        ObjectBody.CheckKind(document, kind.Kind);
+        ObjectBody.CheckKind(document, kind);
         if (patch.Configuration is null)
             PatchChecks.Patched(document, kind, patch, options.FieldValidation, request.Warnings, stored);
         else

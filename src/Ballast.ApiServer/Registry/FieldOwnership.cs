@@ -64,7 +64,8 @@ internal sealed class FieldOwnership(ResourceDefinition definition, IResourceCat
         {
             "" => definition.Subresources.ContainsKey("status") ? Status : FieldSet.Empty,
             "status" => schema
-                .Properties.Keys.Where(field => field is not ("status" or "metadata"))
+                .Properties.Keys.Union(["spec"])
+                .Where(field => field is not ("status" or "metadata"))
                 .Aggregate(IsCustom(definition) ? Metadata : KeptMetadata(definition), (set, field) => set.Union(FieldSet.Of(field))),
             // Parts of a pod's spec.
             "resize" or "ephemeralcontainers" => Status.Union(Metadata),

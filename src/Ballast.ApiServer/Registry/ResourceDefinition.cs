@@ -135,6 +135,8 @@ public sealed record FieldSubresource(IResourceStrategy Strategy) : ISubresource
 /// <summary>A subresource with a document of its own kind, read from and written into the parent object: <c>scale</c>.</summary>
 public interface IProjectedSubresource : ISubresourceHandler
 {
+    ITableConvertor Columns { get; }
+
     JsonObject Read(JsonObject parent);
 
     /// <summary>The path of a field that the parent lacks, and without which there is nothing to read.</summary>

@@ -29,6 +29,9 @@ public sealed record ResourceRequest(UserInfo User, string Namespace, string Nam
     /// <summary>A server-side apply: the document says itself who owns what, and creates the object if there is none.</summary>
     public bool IsApply { get; init; }
 
+    /// <summary>The second attempt for an object that is too large for etcd with its <c>managedFields</c>.</summary>
+    internal bool DropsManagedFields { get; init; }
+
     /// <summary>Null unless it is a creation that brings an object back.</summary>
     public Restoration? Restoration { get; init; }
 

@@ -79,6 +79,11 @@ public sealed class ResourceStore(
                 (current, isNewest) = (newer, true);
                 continue;
             }
+            catch (StorageException large) when (MayFitWithoutManagedFields(large, request))
+            {
+                request = request with { DropsManagedFields = true };
+                continue;
+            }
             catch (StorageException gone) when (gone.Error == StorageError.NotFound)
             {
                 (current, isNewest) = (null, true);
@@ -162,6 +167,11 @@ public sealed class ResourceStore(
             {
                 attempt++;
             }
+            catch (StorageException large) when (MayFitWithoutManagedFields(large, request))
+            {
+                request = request with { DropsManagedFields = true };
+                draft.Document.Metadata.Remove("managedFields");
+            }
             catch (StorageException moved) when (moved.Error == StorageError.ConditionFailed)
             {
                 // The namespace changed since admission saw it, so rerun admission. Webhooks and policies must not mutate twice.
@@ -210,6 +220,8 @@ public sealed class ResourceStore(
         var document = await change(stored);
         _preparation.DefaultUpdate(request, strategy, document, old);
         await _ownership.TrackAsync(request, old, document, cancel);
+        if (request.DropsManagedFields)
+            document.Metadata.Remove("managedFields");
         await admission.MutateAsync(new(AdmissionOperation.Update, definition, request, document, old), cancel);
         _preparation.PrepareAndValidateUpdate(request, strategy, document, old);
         var write = new AdmissionAttributes(AdmissionOperation.Update, definition, request, document, old);
@@ -220,9 +232,7 @@ public sealed class ResourceStore(
         if (Deletion.IsComplete(document, definition.Strategy))
             return RemoveAsync(request, current, document, cancel)!;
         var json = Documents.Encode(document);
-        var isUnchanged = request.IsApply
-            ? ManagedFields.DifferOnlyInTimes(old, document)
-            : json.AsSpan().SequenceEqual(Documents.Encode(old));
+        var isUnchanged = request.IsApply ? ManagedFields.DifferOnlyInTimes(old, document) : IsSame(old, document, json);
         if (isUnchanged && !objects.IsStale(current))
             return Task.FromResult(isNewest || await IsNewestAsync(request, current, cancel) ? current : null);
         if (request.DryRun)
@@ -240,6 +250,15 @@ public sealed class ResourceStore(
                 : CommitUpdateAsync(transaction, current, json, strategy, cancel)
         )!;
     }
+
+    /// <summary>A change that a webhook has undone leaves only a new time, which has the length of the old one.</summary>
+    private static bool IsSame(JsonObject old, JsonObject document, byte[] json) =>
+        Documents.Encode(old) is var before
+        && before.Length == json.Length
+        && (json.AsSpan().SequenceEqual(before) || ManagedFields.DifferOnlyInTimes(old, document));
+
+    private static bool MayFitWithoutManagedFields(StorageException failure, ResourceRequest request) =>
+        failure.Error == StorageError.TooLarge && request is { IsApply: false, DropsManagedFields: false };
 
     private WriteTransaction TransactionOf(AdmissionAttributes write) => new(objects, write.Request) { Charge = write.Charge };
 

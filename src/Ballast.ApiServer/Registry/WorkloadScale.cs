@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Registry.Tables;
 
 namespace Ballast.ApiServer.Registry;
 
@@ -7,6 +8,17 @@ namespace Ballast.ApiServer.Registry;
 /// <param name="selector">The pods' selector in the query parameter's syntax, from the object.</param>
 internal class WorkloadScale(Func<JsonObject, string> selector) : IProjectedSubresource
 {
+    public ITableConvertor Columns { get; } =
+        new TableConvertor(
+            "io.k8s.api.autoscaling.v1.Scale",
+            [
+                Column.ObjectName,
+                Column.Integer("Desired", "spec.replicas", scale => scale.Long("spec", "replicas") ?? 0),
+                Column.Integer("Available", "status.replicas", scale => scale.Long("status", "replicas") ?? 0),
+                Column.Age,
+            ]
+        );
+
     public string[] SpecReplicas { get; init; } = ["spec", "replicas"];
 
     public string[] StatusReplicas { get; init; } = ["status", "replicas"];

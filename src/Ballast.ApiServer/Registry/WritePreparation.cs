@@ -52,7 +52,7 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
     /// <summary>After validating admission, whose refusal a client must hear first.</summary>
     public static void CheckUnversioned(JsonObject document)
     {
-        if (document.ResourceVersion is not ("" or "0"))
+        if (ulong.TryParse(document.ResourceVersion, out var version) && version > 0)
             throw StatusException.BadRequest("resourceVersion should not be set on objects to be created");
     }
 
@@ -60,6 +60,9 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
     public void DefaultUpdate(ResourceRequest request, IResourceStrategy strategy, JsonObject document, JsonObject old)
     {
         CheckPreconditions(request, strategy, document, old);
+        // Both lists reset the record, but the typed form has no empty one.
+        if (document.Metadata["managedFields"] is JsonArray sent && !Unopened.TryGet(sent, out _) && sent.Count == 0)
+            sent.Add(new JsonObject());
         // Differences caused only by a change to the kind itself are not the client's.
         strategy.BringUpToDate(old);
         // A spec that a client has sent was opened by its checks. Admission sees that one with its defaults.
@@ -142,8 +145,9 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
         var all = errors.ToArray();
         if (all.Length == 0)
             return;
-        Warn(request, all.Where(e => e.IsTolerated).Select(e => e.ToString()));
-        var found = all.Where(e => !e.IsTolerated).ToArray();
+        var byTolerance = all.ToLookup(e => e.IsTolerated || (e.IsRestorable && request.Restoration is not null));
+        Warn(request, byTolerance[true].Select(e => e.ToString()));
+        var found = byTolerance[false].ToArray();
         if (found.Length > 0)
             throw StatusException.Invalid(definition.GroupKind, document.Name, found);
     }

@@ -38,7 +38,12 @@ internal static class SchemaTypes
     private static CelType? Of(Schema schema, string name, bool isResource, Stack<string> within)
     {
         if (schema.IntOrString)
-            return CelType.Dyn.With(Shape(schema, MaxString, 1) with { IsIntOrString = true });
+            return CelType.Dyn.With(
+                Shape(schema, schema.Rules?.MaxLength is { } length ? Math.Clamp(length, 0, long.MaxValue / 4) * 4 : MaxString, 1) with
+                {
+                    IsIntOrString = true,
+                }
+            );
         // A recursive type would expand forever.
         if (schema.Reference is { } reference && within.Contains(reference))
             return null;
@@ -46,7 +51,12 @@ internal static class SchemaTypes
         var type = schema.Type switch
         {
             "array" => OfList(schema, name, within),
-            "object" when schema.AdditionalProperties is { } values && !isResource => OfMap(schema, values, name, within),
+            "object" when schema.AdditionalProperties is { } values && values != Schema.Any && !isResource => OfMap(
+                schema,
+                values,
+                name,
+                within
+            ),
             "object" => OfObject(schema, name, isResource, within),
             "string" => OfString(schema),
             "boolean" => CelType.Bool.With(Shape(schema, 0, 4)),

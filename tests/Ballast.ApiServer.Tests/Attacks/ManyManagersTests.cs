@@ -22,6 +22,6 @@ public sealed class ManyManagersTests
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100 << 20);
         var merged = map["metadata"]!["managedFields"]!.AsArray();
-        Assert.Equal((11, Count), (merged.Count, merged.Sum(entry => entry!["fieldsV1"]!.AsObject().Count)));
+        Assert.Equal((10, Count), (merged.Count, merged.Sum(entry => entry!["fieldsV1"]!.AsObject().Count)));
     }
 }

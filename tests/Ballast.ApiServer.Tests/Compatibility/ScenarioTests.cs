@@ -57,6 +57,16 @@ public sealed class ScenarioTests(ExtensionFixture fixture) : ExtensionTest(fixt
         Assert.Null(await watch.ReadLineAsync(Cancel));
     }
 
+    [Fact]
+    public async Task An_object_that_fits_only_without_its_managed_fields_is_stored_without()
+    {
+        var data = new JsonObject(Enumerable.Range(0, 3600).Select(i => KeyValuePair.Create($"{i:D240}", (JsonNode?)"")));
+        await CreateAsync(ConfigMaps, "metadata: {name: grown, labels: {a: b}}");
+
+        Assert.Null((await CreateAsync(ConfigMaps, $"{{metadata: {{name: large}}, data: {data}}}")).Metadata["managedFields"]);
+        Assert.Null((await PatchAsync($"{ConfigMaps}/grown", $"{{data: {data}}}")).Metadata["managedFields"]);
+    }
+
     private static Dictionary<string, string> Load([CallerFilePath] string source = "") =>
         Directory
             .GetFiles(Path.Combine(Path.GetDirectoryName(source)!, "Scenarios"))

@@ -86,7 +86,12 @@ public sealed partial class FieldNameTests
             KnownFeatures.OffByDefault.Concat(KnownFeatures.OnByDefault).Concat(KnownFeatures.NeverOn).Order(),
             features
                 .Select(f => f.feature.Gate)
-                .Union([KnownFeatures.Http2Mitigation, KnownFeatures.UnsafeDeletion, KnownFeatures.WatchListCompression])
+                .Union([
+                    KnownFeatures.ConstrainedImpersonation,
+                    KnownFeatures.Http2Mitigation,
+                    KnownFeatures.UnsafeDeletion,
+                    KnownFeatures.WatchListCompression,
+                ])
                 .Order()
         );
 

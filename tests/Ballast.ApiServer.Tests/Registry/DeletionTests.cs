@@ -56,6 +56,17 @@ public sealed class DeletionTests
     }
 
     [Fact]
+    public void A_shorter_grace_does_not_end_in_the_past()
+    {
+        var document = Object();
+        Plan(document, new Graceful(), new());
+
+        Assert.Equal(DeletionStep.Update, Deletion.Plan(document, new Graceful(), new() { GracePeriodSeconds = 5 }, Now.AddSeconds(20)));
+        Assert.Equal("2026-01-02T03:04:25Z", document.Metadata.StringAt("deletionTimestamp"));
+        Assert.Equal(1, document.Metadata.LongAt("deletionGracePeriodSeconds"));
+    }
+
+    [Fact]
     public void A_kind_can_hold_its_objects_back_by_itself()
     {
         var document = Object();

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 
@@ -66,7 +67,7 @@ internal sealed class ConversionCache(IVersionConversion conversion, GroupVersio
             var others = new List<(Slot Slot, JsonObject Document)>();
             foreach (var slot in slots)
                 if (slot.Stored.ToDocument() is var document && document.ApiVersion == version.ToString())
-                    slot.SetResult(slot.Stored);
+                    slot.SetResult(WithDefaults(slot.Stored, document));
                 else
                     others.Add((slot, document));
             var converted = await conversion.ConvertAsync([.. others.Select(o => o.Document)], version.Version, CancellationToken.None);
@@ -82,6 +83,14 @@ internal sealed class ConversionCache(IVersionConversion conversion, GroupVersio
             foreach (var slot in slots)
                 slot.TrySetException(failure);
         }
+    }
+
+    /// <summary>Only the version that an object is stored in gives it defaults.</summary>
+    private StoredObject WithDefaults(StoredObject stored, JsonObject document)
+    {
+        SchemaDefaults.Apply(document, conversion.SchemaOf(version.Version)!);
+        var json = Documents.Encode(document);
+        return stored.Json.Span.SequenceEqual(json) ? stored : stored with { Json = json };
     }
 
     private sealed class Slot(StoredObject stored) : TaskCompletionSource<StoredObject>(TaskCreationOptions.RunContinuationsAsynchronously)

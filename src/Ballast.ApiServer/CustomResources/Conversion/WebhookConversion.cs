@@ -53,7 +53,7 @@ internal sealed class WebhookConversion(
         // The webhook may rely on the defaults of the version that it gets.
         foreach (var document in others)
             if (schemas.TryGetValue(GroupVersion.Parse(document.ApiVersion).Version, out var schema))
-                StoredForm.BringUpToDate(document, schema.Value);
+                new StoredForm(schema, schemas).BringUpToDate(document);
 
         var converted = new Queue<JsonObject>(await CallAsync(others, apiVersion, cancel));
         foreach (var document in converted)

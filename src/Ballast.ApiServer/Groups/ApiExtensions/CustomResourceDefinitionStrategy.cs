@@ -1,3 +1,6 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Validation;
@@ -94,6 +97,13 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
             spec["scope"].Immutable(old.Node("spec", "scope"));
             spec["names"]["kind"].Immutable(old.Node("spec", "names", "kind"));
         }
+        if (CustomResourceConditions.IsTrue(old, "Established") && !HasInvalidBundle(old) && HasInvalidBundle(document.Object!))
+            document.Add(
+                FieldError.Invalid(
+                    spec.Path.Child("conversion", "webhookClientConfig", "caBundle"),
+                    "unable to load root certificates: unable to parse bytes as PEM block"
+                )
+            );
         spec["group"].Immutable(old.Node("spec", "group"));
         spec["names"]["plural"].Immutable(old.Node("spec", "names", "plural"));
         var known = document.Object.Objects("spec", "versions").Select(v => v.Text("name")).ToHashSet();
@@ -106,6 +116,13 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
             );
         }
     }
+
+    /// <summary>Whether its conversion webhook has a CA bundle without a certificate. Blank text is a common placeholder for none.</summary>
+    public static bool HasInvalidBundle(JsonObject crd) =>
+        crd.Text("spec", "conversion", "webhook", "clientConfig", "caBundle") is var bundle
+        && (Base64.IsValid(bundle) ? Encoding.UTF8.GetString(Convert.FromBase64String(bundle)) : bundle) is var pem
+        && !string.IsNullOrWhiteSpace(pem)
+        && !PemEncoding.TryFind(pem, out _);
 
     private static IEnumerable<string> StorageVersions(JsonObject document) =>
         document.Objects("spec", "versions").Where(v => v.Bool("storage") == true).Select(v => v.Text("name"));

@@ -1,5 +1,6 @@
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Tables;
+using Ballast.ApiServer.Registry.Validation;
 using Ballast.ComponentBase;
 
 namespace Ballast.ApiServer.Groups.ApiExtensions;
@@ -35,5 +36,11 @@ internal static class CustomResourceDefinitions
             .WithShortNames("crd", "crds")
             .WithCategory("api-extensions")
             .StoredUnder("apiextensions.k8s.io/customresourcedefinitions")
-            .WithStatus();
+            .WithStatus(main => new Status(main));
+
+    private sealed class Status(IResourceStrategy main) : StatusStrategy(main)
+    {
+        protected override void Check(Field document) =>
+            CustomResourceDefinitionStrategy.CheckNames(document["status"]["acceptedNames"], areRequired: false);
+    }
 }

@@ -67,11 +67,7 @@ internal static class CustomResourceVersionChecks
         {
             path.Invalid("must be a simple json path starting with .");
         }
-        else if (!JsonPath.TryParse(path.Text, out var parsed, out var error))
-        {
-            path.Invalid(error);
-        }
-        else if (parsed.Fields is null || !roots.Any(r => path.Text.StartsWith(r, StringComparison.Ordinal)))
+        else if (!roots.Any(r => path.Text.StartsWith(r, StringComparison.Ordinal)))
         {
             path.Invalid(under);
         }

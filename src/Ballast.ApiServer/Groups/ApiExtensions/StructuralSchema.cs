@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Schemas;
+using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Groups.ApiExtensions.Rules;
+using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
 
 namespace Ballast.ApiServer.Groups.ApiExtensions;
@@ -47,9 +49,17 @@ internal static class StructuralSchema
         CheckType(schema, typeMissing, isRoot);
         if (isRoot || Flag(schema, "embedded-resource"))
             CheckEnvelope(schema, isRoot);
-        var isIntOrString = Flag(schema, "int-or-string") || IsIntOrString(schema) || schema["allOf"].Items.Take(1).Any(IsIntOrString);
+        JsonNode?[] typed =
+        [
+            .. schema["allOf"]
+                .Items.Take(1)
+                .Prepend(schema)
+                .Where(IsIntOrString)
+                .SelectMany(owner => owner["anyOf"].Items)
+                .Select(part => part.Value),
+        ];
         foreach (var part in SubschemasOf(schema))
-            CheckNested(part, isIntOrString);
+            CheckNested(part, typed);
         foreach (var (_, property) in schema["properties"].Entries)
             CheckStructure(property, "must not be empty for specified object fields", isRoot: false);
         if (schema["additionalProperties"] is { Object: not null } values)
@@ -112,14 +122,14 @@ internal static class StructuralSchema
         Combinations.SelectMany(combination => schema[combination].Items).Append(schema["not"]).Where(part => part.IsPresent);
 
     private static bool IsIntOrString(Field schema) =>
-        schema["anyOf"].Items.Select(part => part["type"].Text).SequenceEqual(["integer", "string"]);
+        schema["anyOf"].Items.Select(part => part.Object?.Count == 1 ? part["type"].Text : "").SequenceEqual(["integer", "string"]);
 
     /// <param name="nested">A schema inside a combination.</param>
-    /// <param name="isIntOrString">Then it may name these two types.</param>
-    private static void CheckNested(Field nested, bool isIntOrString)
+    /// <param name="typed">The two halves of an int-or-string, which alone may name a type.</param>
+    private static void CheckNested(Field nested, JsonNode?[] typed)
     {
-        if (!nested["type"].IsEmpty && !(isIntOrString && nested["type"].Text is "integer" or "string"))
-            nested["type"].Forbidden("must be empty to be structural");
+        if (!nested["type"].IsEmpty && !typed.Contains(nested.Value))
+            nested.Add(FieldError.Forbidden(nested["type"].Path, "must be empty to be structural") with { IsRestorable = true });
         foreach (var field in (ReadOnlySpan<string>)["title", "description", "x-kubernetes-validations"])
             if (!nested[field].IsEmpty)
                 nested[field].Forbidden("must be empty to be structural");
@@ -141,12 +151,12 @@ internal static class StructuralSchema
         {
             if (name == "metadata")
                 property.Forbidden("must not be specified in a nested context");
-            CheckNested(property, isIntOrString: false);
+            CheckNested(property, typed: []);
         }
         if (nested["items"].IsPresent)
-            CheckNested(nested["items"], isIntOrString: false);
+            CheckNested(nested["items"], typed: []);
         foreach (var part in SubschemasOf(nested))
-            CheckNested(part, isIntOrString);
+            CheckNested(part, typed);
     }
 
     /// <summary>
@@ -170,32 +180,34 @@ internal static class StructuralSchema
     }
 
     /// <summary>Upstream does not look below <c>additionalProperties</c>, so CRDs with a wrong default there must install.</summary>
-    private static void CheckDefaults(Field schema)
+    private static void CheckDefaults(Field schema, bool isMetadata = false)
     {
         if (schema["default"] is { IsPresent: true } value)
         {
             var read = SchemaReader.Read(schema.Object!);
             foreach (var error in SchemaValidator.Validate(value.Value, read, value.Path))
                 value.Add(error);
-            if (
-                value.Value is JsonObject map
-                && UnknownFields.Prune(
-                    map.DeepClone().AsObject(),
-                    new Schema
-                    {
-                        Type = "object",
-                        Properties = read.Properties,
-                        AdditionalProperties = read.AdditionalProperties,
-                        PreserveUnknownFields = read.PreserveUnknownFields,
-                    }
-                )
-            )
+            if (!isMetadata && value.Value is JsonObject map && HasUnknownFields(map.DeepClone().AsObject(), read))
                 value.Invalid("must not have unknown fields");
         }
-        foreach (var (_, property) in schema["properties"].Entries)
-            CheckDefaults(property);
+        foreach (var (name, property) in schema["properties"].Entries)
+            CheckDefaults(property, isMetadata || (name == "metadata" && Flag(schema, "embedded-resource")));
         if (schema["items"] is { Object: not null } items)
-            CheckDefaults(items);
+            CheckDefaults(items, isMetadata);
+    }
+
+    /// <summary>Embedded metadata does not count: a later version may know more of its fields.</summary>
+    private static bool HasUnknownFields(JsonObject value, Schema schema)
+    {
+        foreach (
+            var embedded in EmbeddedObjects
+                .In(value, schema)
+                .Select(found => found.Object)
+                .Concat(schema.EmbeddedResource ? [value] : [])
+                .ToList()
+        )
+            embedded.Remove("metadata");
+        return UnknownFields.Prune(value, schema);
     }
 
     private static void MissingOrWrong(Field field, string what)

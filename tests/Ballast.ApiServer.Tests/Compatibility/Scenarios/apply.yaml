@@ -15,7 +15,7 @@ a uid does not bring a deleted object back:
   - {apply: $core/configmaps/c, by: a, body: {metadata: {name: c, uid: gone}}, code: 409}
 an empty list resets the managed fields:
   - {apply: $core/configmaps/c, by: a, body: {metadata: {name: c}, data: {a: b}}}
-  - {put: $core/configmaps/c, body: {metadata: {name: c, managedFields: []}}, has: {metadata: {managedFields: null}}}
+  - {put: $core/configmaps/c, body: {metadata: {name: c, managedFields: []}, data: {a: b}}, has: {metadata: {managedFields: null}}}
 items that share a key are replaced together:
   - {post: $deployments, from: deployment, body: {spec: {template: {spec: {containers: [{name: web, image: web, env: [{name: A, value: a}, {name: A, value: b}]}]}}}}}
   - {apply: $deployments/web, by: a, from: deployment, body: {spec: {template: {spec: {containers: [{name: web, env: [{name: A, value: a}]}]}}}}, code: 409}
@@ -24,3 +24,11 @@ a map that has become atomic is still owned:
   - {apply: $things/t, by: a, body: {metadata: {name: t}, spec: {a: a}}}
   - define: {schema: {openAPIV3Schema: {properties: {spec: {type: object, additionalProperties: {type: string}, x-kubernetes-map-type: atomic}}}}}
   - {apply: $things/t, by: b, body: {metadata: {name: t}, spec: {b: b}}, code: 409}
+only a new object needs its name in the body:
+  - {apply: $core/configmaps/c, by: a, body: {data: {a: b}}, code: 400}
+  - {post: $core/configmaps, body: {metadata: {name: c}}}
+  - {apply: $core/configmaps/c, by: a, body: {data: {a: b}}, has: {data: {a: b}}}
+a status takes no spec, also if the schema names none:
+  - define: {subresources: {status: {}}}
+  - {apply: $things/t, by: a, body: {metadata: {name: t}, spec: {size: 1}}}
+  - {apply: $things/t/status, by: b, body: {metadata: {name: t}, spec: {size: 2}}, has: {spec: {size: 1}}}
