@@ -151,9 +151,14 @@ public sealed class Impersonation(IAuthorizer authorizer)
     }
 
     private static (string Namespace, string Name)? AccountOf(UserInfo user) =>
-        user.Name.Split(':') is ["system", "serviceaccount", var ns, var name] ? (ns, name) : null;
+        user.Name.Split(':') is ["system", "serviceaccount", var ns, var name]
+        && !NameRules.DnsLabel(ns).Any()
+        && !NameRules.DnsSubdomain(name).Any()
+            ? (ns, name)
+            : null;
 
-    private static string? NodeOf(UserInfo user) => user.Name.Split(':', 3) is ["system", "node", var name] ? name : null;
+    private static string? NodeOf(UserInfo user) =>
+        user.Name.Split(':', 3) is ["system", "node", var name] && !NameRules.DnsSubdomain(name).Any() ? name : null;
 
     // A service account acts with its groups, an anonymous user with its own, and everyone else as authenticated.
     private static List<string> GroupsOf(UserInfo wanted)

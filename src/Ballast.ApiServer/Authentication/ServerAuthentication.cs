@@ -70,7 +70,7 @@ public sealed class ServerAuthentication
         if (
             options.RequestHeader is { AllowedNames: [], UsernameHeaders: not [] }
             && Authorities is [var one, var other]
-            && one.Certificates.Any(other.Certificates.Contains)
+            && one.Certificates.Any(ca => other.Certificates.Any(proxy => proxy.Thumbprint == ca.Thumbprint))
         )
             throw new UsageException(
                 "--requestheader-client-ca-file and --client-ca-file share a CA, so any client could act as any user: "

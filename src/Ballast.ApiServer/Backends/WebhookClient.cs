@@ -32,12 +32,9 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
     public string Host => field ??= Uri.TryCreate(Url, UriKind.Absolute, out var url) ? url.Authority : "";
 
     private string Url =>
-        field ??=
-            (
-                Service is null
-                    ? WithSingleSlashes(config.Text("url"))
-                    : $"https://{Service.Host}:{Service.Port}{new PathString("/" + config.Text("service", "path").TrimStart('/'))}"
-            ) + $"?timeout={timeout.TotalSeconds}s";
+        field ??= Service is null
+            ? WithSingleSlashes(config.Text("url"))
+            : $"https://{Service.Host}:{Service.Port}{new PathString("/" + config.Text("service", "path").TrimStart('/'))}";
 
     /// <param name="kind">The review's kind.</param>
     /// <param name="request">The review's <c>request</c>; gets its <c>uid</c> here.</param>
@@ -76,9 +73,10 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
         using var any = CancellationTokenSource.CreateLinkedTokenSource(cancel, answering.Token, connecting.Token);
         using var content = new ReviewContent(review, connecting) { Headers = { ContentType = new("application/json") } };
         var started = time.GetTimestamp();
+        var url = $"{Url}?timeout={RequestDeadline.SecondsWithin(timeout, time)}s";
         try
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(Url)) { Content = content };
+            using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(url)) { Content = content };
             var credentials = Credentials?.Invoke(request.RequestUri!);
             request.Headers.Authorization = credentials?.Authorization();
             var http = LazyInitializer.EnsureInitialized(ref _http, () =>
@@ -106,7 +104,7 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
             cancel.ThrowIfCancellationRequested();
             var isTimeout = failure is OperationCanceledException;
             var why = isTimeout ? "context deadline exceeded" : failure.GetBaseException().Message;
-            throw new WebhookException($"failed to call webhook: Post \"{Url}\": {why}")
+            throw new WebhookException($"failed to call webhook: Post \"{url}\": {why}")
             {
                 IsUnreachable = !content.WasSent,
                 IsTimeout = isTimeout,

@@ -46,6 +46,7 @@ internal sealed class ApiServerFlags
     private readonly Flag<IReadOnlyList<string>> _serviceAccountKeys;
     private readonly Flag<string> _signingKey;
     private readonly Flag<bool> _tokenLookup;
+    private readonly Flag<string> _jwksUri;
     private readonly Flag<TimeSpan> _maxTokenExpiration;
     private readonly Flag<bool> _extendTokenExpiration;
     private readonly Flag<IReadOnlyList<string>> _audiences;
@@ -162,6 +163,7 @@ internal sealed class ApiServerFlags
             "",
             "Path to the file that contains the current private key of the service account token issuer."
         );
+        _jwksUri = flags.String("service-account-jwks-uri", "", "The URL of the public keys in OIDC discovery, instead of this server's.");
         _tokenLookup = flags.Bool(
             "service-account-lookup",
             true,
@@ -351,6 +353,7 @@ internal sealed class ApiServerFlags
             ServiceAccountKeyFiles = _serviceAccountKeys.Value,
             ServiceAccountSigningKeyFile = _signingKey.Value,
             ServiceAccountLookup = _tokenLookup.Value,
+            ServiceAccountJwksUri = _jwksUri.HttpsUrlOrEmpty(),
             ServiceAccountMaxTokenExpiration = TokenLifetime(_maxTokenExpiration),
             ServiceAccountExtendTokenExpiration = _extendTokenExpiration.Value,
             ApiAudiences = _audiences.Value,

@@ -78,6 +78,8 @@ public sealed record ApiServerOptions
 
     public bool ServiceAccountLookup { get; init; } = true;
 
+    public string ServiceAccountJwksUri { get; init; } = "";
+
     /// <summary>Null for no limit.</summary>
     public TimeSpan? ServiceAccountMaxTokenExpiration { get; init; }
 

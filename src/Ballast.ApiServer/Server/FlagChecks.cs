@@ -14,4 +14,9 @@ internal static class FlagChecks
         allowed.Contains(flag.Value)
             ? flag.Value
             : throw new UsageException($"--{flag.Name} is \"{flag.Value}\", but must be {string.Join(" or ", allowed)}");
+
+    public static string HttpsUrlOrEmpty(this Flag<string> flag) =>
+        flag.Value.Length == 0 || (Uri.TryCreate(flag.Value, UriKind.Absolute, out var url) && url.Scheme == Uri.UriSchemeHttps)
+            ? flag.Value
+            : throw new UsageException($"--{flag.Name} is \"{flag.Value}\", but must be an https URL");
 }

@@ -4,6 +4,7 @@ using Ballast.ApiServer.Audit;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Authorization.Node;
+using Ballast.ApiServer.Backends;
 using Ballast.ApiServer.FlowControl;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Registry;
@@ -241,6 +242,8 @@ public sealed class HandlerChain(
                 timeout = own;
         }
         source.CancelAfter(timeout);
+        if (!request.Info.IsReadOnly)
+            RequestDeadline.Set(time.GetUtcNow() + timeout);
         return source;
     }
 

@@ -46,6 +46,7 @@ internal static class SecurityOptions
             )
             {
                 Replaced = [.. TokenKey.ReplacedBy(File.ReadAllText(signing))],
+                JwksUri = options.ServiceAccountJwksUri,
                 LooksUpSecrets = options.ServiceAccountLookup,
                 MaxExpiration = options.ServiceAccountMaxTokenExpiration,
                 ExtendExpiration = options.ServiceAccountExtendTokenExpiration,

@@ -37,15 +37,28 @@ internal sealed class RequestedCertificate
 
     /// <exception cref="CryptographicException">The request is malformed, or its signature is invalid.</exception>
     /// <exception cref="ArgumentException">It is not PEM.</exception>
-    public static RequestedCertificate Of(V1CertificateSigningRequest csr) =>
-        new(
-            CertificateRequest.LoadSigningRequestPem(
-                Encoding.ASCII.GetString(csr.Spec.Request),
-                HashAlgorithmName.SHA256,
-                CertificateRequestLoadOptions.UnsafeLoadCertificateExtensions,
-                RSASignaturePadding.Pkcs1
-            )
-        );
+    public static RequestedCertificate Of(V1CertificateSigningRequest csr)
+    {
+        try
+        {
+            return Load(CertificateRequestLoadOptions.Default);
+        }
+        catch (NotSupportedException)
+        {
+            // .NET cannot check Ed25519. The API server has, and the request is immutable.
+            return Load(CertificateRequestLoadOptions.SkipSignatureValidation);
+        }
+
+        RequestedCertificate Load(CertificateRequestLoadOptions options) =>
+            new(
+                CertificateRequest.LoadSigningRequestPem(
+                    Encoding.ASCII.GetString(csr.Spec.Request),
+                    HashAlgorithmName.SHA256,
+                    options | CertificateRequestLoadOptions.UnsafeLoadCertificateExtensions,
+                    RSASignaturePadding.Pkcs1
+                )
+            );
+    }
 
     private static (int Dns, int Addresses, int Others) Count(X509Extension names)
     {

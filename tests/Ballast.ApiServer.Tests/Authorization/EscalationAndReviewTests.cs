@@ -141,7 +141,8 @@ public sealed class EscalationAndReviewTests : IAsyncLifetime
     [InlineData(
         "localsubjectaccessreviews",
         """{"spec":{"user":"a","resourceAttributes":{"verb":"get","namespace":"b"}}}""",
-        "spec.resourceAttributes.namespace must match namespace: a"
+        "LocalSubjectAccessReview.authorization.k8s.io \"\" is invalid: spec.resourceAttributes.namespace: Invalid value: \"b\": "
+            + "must match metadata.namespace"
     )]
     [InlineData("selfsubjectrulesreviews", """{"spec":{}}""", "no namespace on request")]
     public async Task A_wrong_review_is_refused(string resource, string body, string message) =>

@@ -204,7 +204,7 @@ public abstract class ExtensionTest(ExtensionFixture fixture) : IAsyncLifetime
         );
 
     /// <summary>Creates an object, and returns the annotations of that request's audit event.</summary>
-    protected async Task<JsonObject?> AuditOfAsync(string path, string body)
+    protected async Task<JsonObject?> AuditOfAsync(string path, string body, bool withLatency = false)
     {
         var (id, line) = ($"{Guid.NewGuid():N}", (string?)null);
         await CreateAsync($"{path}?fieldManager={id}", body);
@@ -212,7 +212,8 @@ public abstract class ExtensionTest(ExtensionFixture fixture) : IAsyncLifetime
             (line = File.ReadAllText(fixture.Pki.PathOf("audit.log")).Split('\n').SkipLast(1).FirstOrDefault(IsOfRequest)) is not null
         );
         var annotations = JsonNode.Parse(line!)!.AsObject().Object("annotations");
-        annotations?.Remove("apiserver.latency.k8s.io/total"); // on a slow machine
+        if (!withLatency)
+            annotations?.Remove("apiserver.latency.k8s.io/total"); // on a slow machine
         return annotations;
 
         bool IsOfRequest(string text) =>

@@ -90,6 +90,54 @@ public sealed class PolicyTests(ExtensionFixture fixture) : ExtensionTest(fixtur
     }
 
     [Fact]
+    public async Task An_annotation_is_trimmed_and_outlives_one_that_fails()
+    {
+        await PolicyAsync(
+            "validating",
+            """
+            failurePolicy: Ignore
+            auditAnnotations: [{key: a, valueExpression: string(object.nope)}, {key: b, valueExpression: "' b '"}]
+            """
+        );
+
+        Assert.Equal("b", (await AuditOfAsync(Deployments, Deployment)).Text($"{Namespace}/b"));
+    }
+
+    /// <remarks>A check costs 350,000.</remarks>
+    [Theory]
+    [InlineData(7, 28, 201)]
+    [InlineData(8, 1, 422)]
+    [InlineData(1, 29, 422)]
+    public async Task Conditions_and_validations_have_a_budget_each(int conditions, int validations, int code)
+    {
+        await PolicyAsync("validating", $"{{matchConditions: [{Checks(conditions)}], validations: [{Checks(validations)}]}}");
+
+        Assert.Equal(code, (await PostAsync(DryRun, Deployment)).Code);
+
+        static string Checks(int count) =>
+            string.Join(
+                ',',
+                Enumerable.Range(0, count).Select(i => $"{{name: c{i}, expression: \"authorizer.path('/').check('get').allowed()\"}}")
+            );
+    }
+
+    [Fact]
+    public async Task A_policy_guards_the_configurations_of_webhooks_but_not_itself()
+    {
+        await PolicyAsync(
+            "validating",
+            """
+            matchConstraints:
+              resourceRules: [{apiGroups: ['*'], apiVersions: [v1], operations: ['*'], resources: ['*'], resourceNames: [$NS]}]
+            validations: [{expression: 1 > 2}]
+            """
+        );
+
+        (await PostAsync(Admission + "mutatingwebhookconfigurations", "metadata: {name: $NS}")).Refused(422, "1 > 2");
+        (await SendAsync("DELETE", Admission + "validatingadmissionpolicies/$NS")).Succeeded();
+    }
+
+    [Fact]
     public async Task Violations_and_annotations_are_audited()
     {
         await PolicyAsync(

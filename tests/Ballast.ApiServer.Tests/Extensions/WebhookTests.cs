@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
+using Ballast.ComponentBase.Flags;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.ApiServer.Tests.Extensions;
@@ -178,6 +180,72 @@ public sealed class WebhookTests(ExtensionFixture fixture) : ExtensionTest(fixtu
 
         Assert.Equal((replicas, 1), (created.Long("spec", "maxReplicas"), created.Count("spec", "metrics")));
         Assert.All(Reviews, r => Assert.Equal(("v1", "v2"), (r.Text("kind", "version"), r.Text("requestKind", "version"))));
+    }
+
+    [Fact]
+    public async Task A_webhook_is_told_how_much_time_the_request_has_left()
+    {
+        var seconds = 0;
+        Serve("see", Allowed);
+        Fixture.Handlers["timed"] = http =>
+        {
+            seconds = int.Parse($"{http.Request.Query["timeout"]}".TrimEnd('s'), CultureInfo.InvariantCulture);
+            return Fixture.Handlers["see"](http);
+        };
+        await WebhooksAsync("validating", Hook("timed"));
+
+        await CreateAsync(ConfigMaps + "?timeout=25s", Map);
+
+        Assert.InRange(seconds, 1, 25);
+    }
+
+    [Theory]
+    [InlineData("/0/apiVersion", 1)]
+    [InlineData("/0/fieldsType", 1)]
+    [InlineData("/0/operation", 1)]
+    [InlineData("", 0)]
+    public async Task A_webhook_may_remove_managed_fields_but_not_damage_them(string path, int restored)
+    {
+        Serve("old", Patch($"[{{op: remove, path: /metadata/managedFields{path}}}]"));
+        await WebhooksAsync("mutating", Hook("old"));
+
+        var reply = await PostAsync(ConfigMaps + "?fieldManager=test", Map);
+
+        var entries = reply.Succeeded().Objects("metadata", "managedFields");
+        Assert.Equal(restored, entries.Count(entry => entry.Has("apiVersion") && entry.Has("fieldsType") && entry.Has("operation")));
+        Assert.Equal(restored, reply.Warnings.Length);
+    }
+
+    [Fact]
+    public async Task The_status_of_a_failed_call_is_in_the_metrics()
+    {
+        Fixture.Handlers["busy"] = http =>
+        {
+            http.Response.StatusCode = 429;
+            return Task.CompletedTask;
+        };
+        await WebhooksAsync("validating", Hook("busy"));
+
+        (await PostAsync(ConfigMaps, Map)).Refused(500, "429");
+
+        var metrics = await ExportedMetrics.ReadAsync();
+        Assert.Matches("request_total.name=\"busy.example.com\".*,code=\"429\"", metrics);
+        Assert.Matches("rejection_count.name=\"busy.example.com\".*calling_webhook_error\",rejection_code=\"429\"", metrics);
+    }
+
+    [Fact]
+    public async Task A_slow_request_has_its_latency_in_the_audit_log()
+    {
+        Serve("slow", async _ =>
+        {
+            await Task.Delay(600, Cancel);
+            return Allowed;
+        });
+        await WebhooksAsync("validating", Hook("slow"));
+
+        var audit = await AuditOfAsync(ConfigMaps, Map, withLatency: true);
+
+        Assert.True(GoDuration.TryParse(audit.Text("apiserver.latency.k8s.io/total"), out var total) && total.TotalSeconds > 0.5);
     }
 
     [Fact]

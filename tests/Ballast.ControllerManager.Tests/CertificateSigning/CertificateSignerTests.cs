@@ -36,6 +36,23 @@ public sealed class CertificateSignerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_Ed25519_key_gets_a_certificate()
+    {
+        var csr = Requests.Of("jane", "kubernetes.io/kube-apiserver-client", "jane", "", "jane", ["client auth"]);
+        csr.Spec.Request =
+            """
+            -----BEGIN CERTIFICATE REQUEST-----
+            MIGOMEICAQAwDzENMAsGA1UEAwwEamFuZTAqMAUGAytlcAMhAEeYzJmP5HModcbF
+            eZOqJ1MNHJz83sRa6YmUldNWE2sdoAAwBQYDK2VwA0EAITbG1pHoIinJZYkZSgNn
+            EVIriW43KhXP0lqmSjKK6XKMasp55foz3Sxwau8BR+O6rowA6fXXyba2Z1xL4vtI
+            Cw==
+            -----END CERTIFICATE REQUEST-----
+            """u8.ToArray();
+        using var issued = await IssueAsync(csr.Approved(DateTime.UtcNow));
+        Assert.Equal("1.3.101.112", issued.PublicKey.Oid.Value);
+    }
+
+    [Fact]
     public async Task A_serving_certificate_keeps_its_names_and_the_lifetime_asked_for()
     {
         using var issued = await IssueAsync(

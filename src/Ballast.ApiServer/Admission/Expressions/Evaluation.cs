@@ -9,14 +9,16 @@ namespace Ballast.ApiServer.Admission.Expressions;
 /// <summary>An expression has no value, or a policy cannot be applied. The <c>failurePolicy</c> decides what follows.</summary>
 internal sealed class EvaluationException(string message) : Exception(message);
 
-/// <summary>Evaluates the expressions of one webhook, or of one policy with one parameter, within one cost budget.</summary>
+/// <summary>Evaluates the expressions of one webhook, or of one policy with one parameter, within their cost budgets.</summary>
 internal sealed class Evaluation
 {
     private const long ExpressionCostLimit = 1_000_000;
+    private const long ConditionsBudget = 2_500_000;
+    private const long Budget = 10_000_000;
 
     private readonly Dictionary<string, CelValue> _values;
     private readonly CancellationToken _cancel;
-    private long _budget = 10_000_000;
+    private long _budget = Budget;
 
     public Evaluation(
         IReadOnlyDictionary<string, CelValue> inputs,
@@ -55,6 +57,7 @@ internal sealed class Evaluation
     /// <exception cref="EvaluationException">None is false, and one fails.</exception>
     public async ValueTask<bool> MatchesAsync(IReadOnlyList<AdmissionExpression> conditions)
     {
+        _budget = ConditionsBudget;
         EvaluationException? first = null;
         foreach (var condition in conditions)
         {
@@ -68,8 +71,12 @@ internal sealed class Evaluation
                 first ??= failure;
             }
         }
+        RenewBudget();
         return first is null ? true : throw first;
     }
+
+    /// <summary>Conditions, validations and audit annotations have a budget each.</summary>
+    public void RenewBudget() => _budget = Budget;
 
     private CelValue Evaluate(AdmissionExpression expression)
     {

@@ -41,9 +41,12 @@ internal sealed record ExpressionAuthorizer(IAuthorizer Authorizer, UserInfo Use
             Namespace = access.Namespace,
             Name = access.Name,
             FieldSelector = access.FieldSelector ?? "",
+            LabelSelector = access.LabelSelector ?? "",
         };
         var (decision, reason) = await Authorizer.AuthorizeAsync(attributes, Cancel);
-        return new(decision == AuthorizationDecision.Allow, reason);
+        return decision is AuthorizationDecision.Failed or AuthorizationDecision.FailedClosed
+            ? new(false, "", reason)
+            : new(decision == AuthorizationDecision.Allow, reason);
     }
 }
 

@@ -49,6 +49,10 @@ internal sealed class AdmissionRequest(AdmissionAttributes attributes, IResource
     /// </summary>
     public static bool IsConfiguration(AdmissionAttributes attributes) => attributes.Definition.Group == "admissionregistration.k8s.io";
 
+    /// <summary>Policies do see the configurations of webhooks: clusters guard those with them.</summary>
+    public static bool IsPolicyOrBinding(AdmissionAttributes attributes) =>
+        IsConfiguration(attributes) && !attributes.Definition.Kind.EndsWith("WebhookConfiguration", StringComparison.Ordinal);
+
     /// <summary>Whether <paramref name="version"/> is another way to reach the same objects.</summary>
     public bool IsEquivalent(GroupVersion version) =>
         attributes.Definition.Conversion is { } custom

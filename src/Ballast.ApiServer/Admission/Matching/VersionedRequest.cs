@@ -53,6 +53,7 @@ internal sealed class VersionedRequest
         if (JsonNode.DeepEquals(mutated, Object))
             return false;
         Decode(mutated, Object!);
+        KeepManagedFieldsValid(mutated, Object!);
         var document = Attributes.Document!;
         if (Request.SubresourceOfOtherKind?.Handler is IProjectedSubresource projected)
             projected.Write(document, mutated);
@@ -79,6 +80,25 @@ internal sealed class VersionedRequest
 
         if (DocumentTypes.Decode(mutated, Schema, isCustom: Schema == _served.CustomSchema?.Value) is { } wrong)
             throw StatusException.Internal(wrong);
+    }
+
+    /// <summary>A webhook that was built with old types drops parts of the entries, and their managers would lose their fields.</summary>
+    private void KeepManagedFieldsValid(JsonObject mutated, JsonObject before)
+    {
+        const string Entries = "managedFields";
+        if (
+            mutated.Objects("metadata", Entries).All(IsValid)
+            || JsonNode.DeepEquals(mutated.Node("metadata", Entries), before.Node("metadata", Entries))
+        )
+            return;
+        mutated.Metadata.CarryOver(Entries, before.MetadataOrNull ?? []);
+        Attributes.Request.Warnings.Add(
+            ".metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission "
+                + "controller; please fix your requests: each entry needs an operation, an apiVersion and a fieldsType"
+        );
+
+        static bool IsValid(JsonObject entry) =>
+            (entry.Text("operation"), entry.Text("apiVersion"), entry.Text("fieldsType")) is ("Apply" or "Update", not "", "FieldsV1");
     }
 
     private async Task<JsonObject?> ShowAsync(JsonObject? document, CancellationToken cancel)

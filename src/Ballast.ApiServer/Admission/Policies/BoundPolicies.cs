@@ -105,7 +105,7 @@ internal sealed class BoundPolicies
         if (attributes.Request.SkipsDynamicAdmission || attributes.IsReview)
             return [];
         var manifests = _manifests.Current;
-        var bindings = AdmissionRequest.IsConfiguration(attributes) ? [] : await _bindings.GetAsync(cancel);
+        var bindings = AdmissionRequest.IsPolicyOrBinding(attributes) ? [] : await _bindings.GetAsync(cancel);
         if (manifests.Bindings.Count + bindings.Count == 0)
             return [];
         var (request, inputs) = (new AdmissionRequest(attributes, _catalog), new ExpressionInputs(_authorizer));

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Admission.Expressions;
+using Ballast.ApiServer.Groups.AdmissionRegistration;
 using Ballast.ApiServer.Registry;
 using Ballast.Cel;
 
@@ -54,13 +55,27 @@ internal sealed class ValidatingAdmissionPolicy(BoundPolicies policies, IResourc
             foreach (var (index, validation) in match.Policy.Validations.Index())
                 if (await validation.CheckAsync(evaluation) is { } violation)
                     findings.Add(match, violation with { Index = index }, match.Binding.Actions);
+            evaluation.RenewBudget();
             foreach (var (key, expression) in match.Policy.AuditAnnotations)
-                if (await evaluation.EvaluateAsync(expression) is { Kind: CelKind.String, AsString: { Length: > 0 } value })
-                    findings.Annotate($"{match.Policy.Name}/{key}", string.Concat(value.EnumerateRunes().Take(MaxAnnotationLength)));
+                await AnnotateAsync(key, expression);
         }
         catch (EvaluationException failure)
         {
             findings.Add(match, new(failure.Message, IsError: true), match.Binding.Actions);
+        }
+
+        // One that fails does not cost the others.
+        async Task AnnotateAsync(string key, AdmissionExpression expression)
+        {
+            try
+            {
+                if (await evaluation.EvaluateAsync(expression) is { Kind: CelKind.String } value && value.AsString.Trim() is [_, ..] text)
+                    findings.Annotate($"{match.Policy.Name}/{key}", string.Concat(text.EnumerateRunes().Take(MaxAnnotationLength)));
+            }
+            catch (EvaluationException failure)
+            {
+                findings.Add(match, new(failure.Message, IsError: true), match.Binding.Actions);
+            }
         }
     }
 

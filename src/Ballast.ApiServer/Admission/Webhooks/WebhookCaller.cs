@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Admission.Matching;
+using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Backends;
 using Ballast.ComponentBase.Tracing;
 using Microsoft.Extensions.Logging;
@@ -14,7 +15,8 @@ internal sealed class WebhookCaller(FailSafe? failSafe, TimeProvider time, ILogg
 {
     public async Task<WebhookVerdict> CallAsync(Webhook webhook, VersionedRequest request, CancellationToken cancel)
     {
-        if (request.Attributes.Request.DryRun && !webhook.SupportsDryRun)
+        // The server admits a Service's IPAddress in a dry run, and then does store it.
+        if (request.Attributes.Request is { DryRun: true, User: var user } && !webhook.SupportsDryRun && user != UserInfo.ApiServer)
             throw StatusException.BadRequest($"admission webhook \"{webhook.Name}\" does not support dry run");
         using var span = Tracer.StartChild("admission webhook", ActivityKind.Client)?.SetTag("webhook", webhook.Name);
         var started = time.GetTimestamp();

@@ -16,12 +16,16 @@ internal abstract class AccessReview(IAuthorizer authorizer, string kind) : ICre
         if (errors.Length > 0)
             throw StatusException.Invalid(new GroupKind("authorization.k8s.io", kind), "", errors);
         CheckNamespace(request, spec);
-        var (decision, reason) = await authorizer.AuthorizeAsync(Attributes(UserOf(request, spec), spec), cancel);
+        var selectors = new ReviewedSelectors(spec.Object("resourceAttributes"));
+        var (decision, reason) = await authorizer.AuthorizeAsync(Attributes(UserOf(request, spec), spec, selectors), cancel);
         var status = new JsonObject { ["allowed"] = decision == AuthorizationDecision.Allow };
         if (decision is AuthorizationDecision.Deny or AuthorizationDecision.FailedClosed)
             status["denied"] = true;
-        if (reason.Length > 0)
-            status[decision is AuthorizationDecision.Failed or AuthorizationDecision.FailedClosed ? "evaluationError" : "reason"] = reason;
+        var hasFailed = decision is AuthorizationDecision.Failed or AuthorizationDecision.FailedClosed;
+        if (!hasFailed && reason.Length > 0)
+            status["reason"] = reason;
+        if (string.Join("; ", hasFailed ? selectors.Errors.Prepend(reason) : selectors.Errors) is [_, ..] error)
+            status["evaluationError"] = error;
         body["status"] = status;
         return body;
     }
@@ -47,35 +51,24 @@ internal abstract class AccessReview(IAuthorizer authorizer, string kind) : ICre
             );
     }
 
-    private static AuthorizationAttributes Attributes(UserInfo user, JsonObject spec) =>
+    private static AuthorizationAttributes Attributes(UserInfo user, JsonObject spec, ReviewedSelectors selectors) =>
         spec["resourceAttributes"] is JsonObject resource
             ? new AuthorizationAttributes(user, resource.StringAt("verb") ?? "")
             {
                 IsResourceRequest = true,
                 Group = resource.StringAt("group") ?? "",
-                Version = resource.StringAt("version") ?? "",
+                Version = resource.Text("version") is [_, ..] version ? version : "*",
                 Resource = resource.StringAt("resource") ?? "",
                 Subresource = resource.StringAt("subresource") ?? "",
                 Namespace = resource.StringAt("namespace") ?? "",
                 Name = resource.StringAt("name") ?? "",
-                FieldSelector = FieldSelector(resource["fieldSelector"] as JsonObject),
-                LabelSelector = resource.Text("labelSelector", "rawSelector"),
+                FieldSelector = selectors.Fields,
+                LabelSelector = selectors.Labels,
             }
             : new AuthorizationAttributes(user, (spec["nonResourceAttributes"] as JsonObject)?.StringAt("verb") ?? "")
             {
                 Path = (spec["nonResourceAttributes"] as JsonObject)?.StringAt("path") ?? "",
             };
-
-    // Only "field in (one value)" requirements are relevant to an authorizer.
-    private static string FieldSelector(JsonObject? selector) =>
-        selector?.StringAt("rawSelector")
-        ?? string.Join(
-            ',',
-            (selector?["requirements"] as JsonArray ?? [])
-                .OfType<JsonObject>()
-                .Where(r => r.StringAt("operator") == "In" && r.StringsAt("values").Count() == 1)
-                .Select(r => $"{r.StringAt("key")}={r.StringsAt("values").Single()}")
-        );
 }
 
 /// <summary>May someone do something?</summary>
@@ -116,7 +109,11 @@ internal sealed class LocalSubjectAccessReview(IAuthorizer authorizer) : Subject
     {
         var asked = (spec["resourceAttributes"] as JsonObject)?.StringAt("namespace") ?? "";
         if (asked != request.Namespace)
-            throw StatusException.BadRequest($"spec.resourceAttributes.namespace must match namespace: {request.Namespace}");
+            throw StatusException.Invalid(
+                new GroupKind("authorization.k8s.io", "LocalSubjectAccessReview"),
+                "",
+                [FieldError.Invalid(FieldPath.Of("spec.resourceAttributes.namespace"), asked, "must match metadata.namespace")]
+            );
     }
 }
 

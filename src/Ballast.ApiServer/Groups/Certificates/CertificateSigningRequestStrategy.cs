@@ -11,6 +11,8 @@ namespace Ballast.ApiServer.Groups.Certificates;
 
 internal sealed class CertificateSigningRequestStrategy : ResourceStrategy
 {
+    private const string Ed25519 = "1.3.101.112";
+
     private static readonly string[] Usages =
     [
         "any",
@@ -88,16 +90,37 @@ internal sealed class CertificateSigningRequestStrategy : ResourceStrategy
     {
         try
         {
-            _ = CertificateRequest.LoadSigningRequestPem(
-                Encoding.ASCII.GetString(Convert.FromBase64String(request.Text)),
-                HashAlgorithmName.SHA256,
-                CertificateRequestLoadOptions.UnsafeLoadCertificateExtensions
-            );
+            if (!HasValidSignature(Encoding.ASCII.GetString(Convert.FromBase64String(request.Text))))
+                request.Invalid("must be signed with its own RSA, ECDSA or Ed25519 key");
         }
         catch (Exception problem) when (problem is FormatException or ArgumentException or CryptographicException)
         {
             request.Add(FieldError.Invalid(request.Path, request.Text, "PEM block type must be CERTIFICATE REQUEST"));
         }
+    }
+
+    private static bool HasValidSignature(string pem)
+    {
+        try
+        {
+            _ = Load(CertificateRequestLoadOptions.Default);
+            return true;
+        }
+        catch (NotSupportedException)
+        {
+            // Signers read it with .NET too, and take the first block that has this label.
+            var block = PemEncoding.Find(pem);
+            return Load(CertificateRequestLoadOptions.SkipSignatureValidation).PublicKey.Oid.Value == Ed25519
+                && pem[block.Label] == "CERTIFICATE REQUEST"
+                && StubRequest.Parse(pem[block.Base64Data]) is not null;
+        }
+
+        CertificateRequest Load(CertificateRequestLoadOptions options) =>
+            CertificateRequest.LoadSigningRequestPem(
+                pem,
+                HashAlgorithmName.SHA256,
+                options | CertificateRequestLoadOptions.UnsafeLoadCertificateExtensions
+            );
     }
 }
 
