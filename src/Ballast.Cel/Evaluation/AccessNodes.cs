@@ -17,12 +17,13 @@ internal sealed class SelectNode(Node operand, string field) : Node
             CelKind.Map => value.AsMap.TryGet(_key, out var found) ? found : CelValue.Error($"no such key: {field}"),
             CelKind.Error => value,
             CelKind.Opaque when value.AsOpaque is CelOptional optional => Access.Optional(optional, _key),
-            _ => NoSuchOverload,
+            CelKind.List => NoSuchOverload,
+            _ => CelValue.Error($"no such key: {field}"),
         };
     }
 }
 
-/// <summary><c>has(a.b)</c></summary>
+/// <summary><c>has(a.b)</c>. As in cel-go, null and scalars have no fields, which is no error.</summary>
 internal sealed class HasNode(Node operand, string field) : Node
 {
     private readonly CelValue _key = CelValue.Of(field);
@@ -38,7 +39,7 @@ internal sealed class HasNode(Node operand, string field) : Node
         }
         return value.IsError ? value
             : value.Kind == CelKind.Object && !value.AsObject.Type.Fields.ContainsKey(field) ? CelValue.Error($"no such field: {field}")
-            : value.Kind is CelKind.Object or CelKind.Map ? CelValue.Of(Access.TryGet(value, _key, out _))
+            : value.Kind != CelKind.List ? CelValue.Of(Access.TryGet(value, _key, out _))
             : NoSuchOverload;
     }
 }
@@ -90,7 +91,7 @@ internal static class Access
 
     public static CelValue Optional(CelValue value, CelValue key) =>
         TryGet(value, key, out var found) ? CelOptional.Of(found)
-        : value.Kind is CelKind.Map or CelKind.Object || (value.Kind == CelKind.List && ListIndex(key) is not null) ? CelOptional.None
+        : value.Kind != CelKind.List || ListIndex(key) is not null ? CelOptional.None
         : CelValue.Error("no such overload");
 
     public static bool TryGet(CelValue value, CelValue key, out CelValue found)

@@ -19,6 +19,7 @@ public sealed class LanguageTests
     [InlineData("{'a': 1}.transformMapEntry(k, v, {v: k}) == {1: 'a'}")]
     [InlineData("dyn(1) == 1.0 && dyn(1u) == 1 && {1: 'a'}[dyn(1.0)] == 'a'")]
     [InlineData("has({'a': null}.a) && !has({'a': 1}.b)")]
+    [InlineData("!has(dyn(null).a) && !has(dyn(1).a) && dyn(null).?a.b.orValue(true)")]
     [InlineData("size('🐈‍⬛') == 3 && '🐈'.size() == 1 && b'🐈'.size() == 4")]
     [InlineData("'a' < 'b' && 'a' < 'aa' && '\\uffff' < '🐈'")]
     [InlineData("type(1) == int && type([1]) == list && type(type(1)) == type")]
