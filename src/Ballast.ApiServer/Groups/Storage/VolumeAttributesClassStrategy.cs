@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
 
@@ -11,7 +12,8 @@ internal sealed class VolumeAttributesClassStrategy : ResourceStrategy
 
     protected override void Check(Field document)
     {
-        document["driverName"].DriverName();
+        if (document["driverName"].Required())
+            document["driverName"].Invalid(NameRules.QualifiedName(document["driverName"].Text.ToLowerInvariant()));
         if (document["parameters"].Required("must contain at least one key/value pair"))
             StorageParameters.Check(document["parameters"]);
     }
