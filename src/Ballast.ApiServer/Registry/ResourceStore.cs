@@ -197,6 +197,9 @@ public sealed class ResourceStore(
     {
         await request.Authorize("create");
         var made = await change(null);
+        // A late update must not bring back a deleted binding. Clients of 0.11.0 may count on that for a Lease or an Event.
+        if (made.Uid is [_, ..] uid && definition.Resource is not ("leases" or "events"))
+            throw StatusException.Conflict(definition.GroupResource, request.Name, $"the object with the UID {uid} no longer exists");
         made.Metadata.Remove("resourceVersion");
         made.Name = request.Name;
         return await CreateAsync(request, made, cancel);

@@ -12,7 +12,7 @@ internal static class Endpoints
                 "v1",
                 "endpoints",
                 "Endpoints",
-                new EndpointsStrategy(allowed),
+                new EndpointsStrategy(allowed) { AllowCreateOnUpdate = true },
                 [
                     Column.ObjectName,
                     Column.Text("Endpoints", "subsets", d => d.Has("subsets") ? Cells.FirstThree([.. Addresses(d)]) : Cells.None),

@@ -7,6 +7,12 @@ internal static class LimitRanges
 {
     public static ResourceDefinition Definition { get; } =
         BuiltIn
-            .Namespaced("v1", "limitranges", "LimitRange", new LimitRangeStrategy(), [Column.ObjectName, Column.CreatedAt])
+            .Namespaced(
+                "v1",
+                "limitranges",
+                "LimitRange",
+                new LimitRangeStrategy { AllowCreateOnUpdate = true },
+                [Column.ObjectName, Column.CreatedAt]
+            )
             .WithShortNames("limits");
 }

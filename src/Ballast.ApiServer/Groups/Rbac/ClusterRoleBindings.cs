@@ -9,7 +9,7 @@ internal static class ClusterRoleBindings
             "rbac.authorization.k8s.io/v1",
             "clusterrolebindings",
             "ClusterRoleBinding",
-            new BindingStrategy(namespaced: false),
+            new BindingStrategy(namespaced: false) { AllowCreateOnUpdate = true },
             BindingColumns.All
         );
 }

@@ -10,7 +10,7 @@ internal static class ClusterRoles
             "rbac.authorization.k8s.io/v1",
             "clusterroles",
             "ClusterRole",
-            new RoleStrategy(namespaced: false),
+            new RoleStrategy(namespaced: false) { AllowCreateOnUpdate = true },
             [Column.ObjectName, Column.CreatedAt]
         );
 }

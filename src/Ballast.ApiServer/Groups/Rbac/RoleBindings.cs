@@ -9,7 +9,7 @@ internal static class RoleBindings
             "rbac.authorization.k8s.io/v1",
             "rolebindings",
             "RoleBinding",
-            new BindingStrategy(namespaced: true),
+            new BindingStrategy(namespaced: true) { AllowCreateOnUpdate = true },
             BindingColumns.All
         );
 }

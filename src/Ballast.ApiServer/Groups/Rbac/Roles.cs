@@ -10,7 +10,7 @@ internal static class Roles
             "rbac.authorization.k8s.io/v1",
             "roles",
             "Role",
-            new RoleStrategy(namespaced: true),
+            new RoleStrategy(namespaced: true) { AllowCreateOnUpdate = true },
             [Column.ObjectName, Column.CreatedAt]
         );
 }

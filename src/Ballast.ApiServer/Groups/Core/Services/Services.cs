@@ -12,7 +12,7 @@ internal static class Services
                 "v1",
                 "services",
                 "Service",
-                new ServiceStrategy(),
+                new ServiceStrategy { AllowCreateOnUpdate = true },
                 [
                     Column.ObjectName,
                     Column.Text("Type", "spec.type", d => d.Text("spec", "type")),
