@@ -51,6 +51,9 @@ internal static class Answer
 
         // The work is done; the client may take its time to read.
         request.Permit?.Dispose();
+        // Over HTTP/2, Kestrel would send it.
+        if (HttpMethods.IsHead(request.Http.Request.Method))
+            return;
         if (WantsGzip(request.Http.Request, body.Length))
         {
             await using var compressed = Compress(response);

@@ -37,13 +37,7 @@ public sealed class StolenKubeletCertificateTests(ApiServerFixture fixture) : IA
             claim,
             """{"metadata":{"name":"theirs"},"spec":{"devices":{"requests":[{"name":"r","exactly":{"deviceClassName":"c"}}]}}}"""
         );
-        await MakeAsync(
-            $"{_namespace}/pods",
-            """
-            {"metadata":{"name":"p"},"spec":{"nodeName":"NODE","containers":[{"name":"c","image":"i"}],
-             "resourceClaims":[{"name":"x","resourceClaimTemplateName":"own"}]}}
-            """
-        );
+        await MakePodAsync(""","resourceClaims":[{"name":"x","resourceClaimTemplateName":"own"}]""");
         Assert.Contains(
             "cannot update status.resourceClaimStatuses",
             await RefusedAsync(
