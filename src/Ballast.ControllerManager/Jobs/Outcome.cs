@@ -16,14 +16,15 @@ internal sealed record Outcome(string Interim, string? Reason, string? Message)
 
     /// <summary>Null while there is work left. A recorded outcome is final.</summary>
     public static Outcome? Of(Tally tally, DateTime now) =>
-        Recorded(tally.Job, SuccessCriteriaMet)
-        ?? Recorded(tally.Job, FailureTarget)
+        Recorded(tally.Job)
         ?? FailedByPolicy(tally)
         ?? PastLimit(tally)
         ?? PastDeadline(tally.Job, now)
         ?? FailedByIndexes(tally)
         ?? SuccessPolicy(tally)
         ?? Completed(tally);
+
+    public static Outcome? Recorded(V1Job job) => Recorded(job, SuccessCriteriaMet) ?? Recorded(job, FailureTarget);
 
     private static Outcome? Recorded(V1Job job, string type) =>
         job.TrueCondition(type) is { } condition ? new(type, condition.Reason, condition.Message) : null;

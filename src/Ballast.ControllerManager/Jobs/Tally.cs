@@ -31,7 +31,11 @@ internal sealed class Tally
         Succeeded = SucceededIndexes.Count;
         if (job.Spec.BackoffLimitPerIndex is not { } limit)
             return;
-        var ended = Pods.Where(p => p is { IsTracked: true, HasFailed: true, Index: not null } && EndsIndex(p, limit));
+        // The pods that an ending Job deletes say nothing about their indexes.
+        var isEnding = Outcome.Recorded(job) is not null;
+        var ended = Pods.Where(p =>
+            !(isEnding && p.Pod.IsTerminating) && p is { IsTracked: true, HasFailed: true, Index: not null } && EndsIndex(p, limit)
+        );
         FailedIndexes = IndexSet.Parse(status.FailedIndexes, Completions).With(ended.Select(p => p.Index!.Value));
         Replaceable = LastFailed();
     }

@@ -139,6 +139,7 @@ public sealed class JobTests : IAsyncDisposable
         await EndAsync((await PodsAsync())[0], "Failed");
         var status = await StatusAsync(s => s.Conditions?.Any(c => c.Type == "Failed") == true);
         Assert.Equal("Failed MaxFailedIndexesExceeded", Conditions(status)[1]);
+        Assert.Matches("^[0-2]$", status.FailedIndexes);
         Assert.Equal((3, null), (status.Failed, status.Active));
         await _cluster.UntilAsync(async () => (await PodsAsync()).Count == 1, "the others to be gone");
     }
