@@ -22,6 +22,9 @@ internal interface IRuntimePod
     /// <summary>They are real ones, with mounts and a history. Network policies need their address before they start.</summary>
     bool RunsContainers => false;
 
+    /// <summary>How long the images of its containers have been pulled so far.</summary>
+    TimeSpan PullTime => TimeSpan.Zero;
+
     /// <summary>Whether a pod that must not run twice has run, and its containers are gone without a trace.</summary>
     bool IsLost(V1Pod pod) => false;
 

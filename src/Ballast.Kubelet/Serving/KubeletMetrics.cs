@@ -82,10 +82,17 @@ internal static class KubeletMetrics
         ["operation_type"],
         new() { Buckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] }
     );
-    public static readonly Histogram PodStarts = Metrics.CreateHistogram(
+    public static readonly Histogram PodStarts = OfStarts(
         "kubelet_pod_start_duration_seconds",
-        "Time from first seeing a pod until it runs.",
-        new HistogramConfiguration { Buckets = [0.5, 1, 2, 3, 4, 5, 6, 8, 10, 20, 30, 45, 60, 120, 180, 300, 600, 1200, 1800, 3600] }
+        "Time from first seeing a pod until it runs."
+    );
+    public static readonly Histogram PodStartTotals = OfStarts(
+        "kubelet_pod_start_total_duration_seconds",
+        "Time from a pod's creation until all its containers run."
+    );
+    public static readonly Histogram PodStartIndicators = OfStarts(
+        "kubelet_pod_start_sli_duration_seconds",
+        "Time from a stateless pod's creation until all its containers run, without image pulls and init containers."
     );
     public static readonly Histogram StorageOperations = Metrics.CreateHistogram(
         "storage_operation_duration_seconds",
@@ -140,4 +147,11 @@ internal static class KubeletMetrics
                 RunningContainers.WithLabels(state.ToString().ToLowerInvariant()).Set(containers.Count(c => c.State == state));
         });
     }
+
+    private static Histogram OfStarts(string name, string help) =>
+        Metrics.CreateHistogram(
+            name,
+            help,
+            new HistogramConfiguration { Buckets = [0.5, 1, 2, 3, 4, 5, 6, 8, 10, 20, 30, 45, 60, 120, 180, 300, 600, 1200, 1800, 3600] }
+        );
 }

@@ -27,6 +27,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
     private CriRuntime _runtime = null!;
     private IAsyncDisposable _driver = null!;
     private volatile bool _isStuck;
+    private volatile StatusCode _expansion;
 
     async ValueTask IAsyncLifetime.InitializeAsync()
     {
@@ -187,6 +188,37 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData(StatusCode.OutOfRange, true, "NodeResizeInfeasible")]
+    [InlineData(StatusCode.Internal, true, "NodeResizePending")]
+    [InlineData(StatusCode.Aborted, false, "NodeResizePending")]
+    public async Task A_claim_says_that_its_expansion_failed_until_one_succeeds(StatusCode answer, bool hasError, string state)
+    {
+        _expansion = answer;
+        await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
+        await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
+        await StatusAsync<V1PersistentVolumeClaim>(
+            "default",
+            "data",
+            """{"conditions":[{"type":"FileSystemResizePending"}],"allocatedResourceStatuses":{"storage":"NodeResizePending"}}"""
+        );
+
+        Assert.Equal((hasError, state), await AfterMountAsync("a"));
+        _expansion = StatusCode.OK;
+        Assert.Equal((false, null), await AfterMountAsync("b"));
+
+        async Task<(bool, string?)> AfterMountAsync(string pod)
+        {
+            await PodAsync(pod, Claim);
+            await Until("default", pod, IsReady, "the pod");
+            var status = (await Client.Resources<V1PersistentVolumeClaim>().GetAsync("default", "data", Cancel)).Status;
+            return (
+                status.Conditions?.Any(c => c.Type == "NodeResizeError") == true,
+                status.AllocatedResourceStatuses?.Values.SingleOrDefault()
+            );
+        }
+    }
+
     [Fact]
     public async Task The_driver_says_how_full_its_volume_is()
     {
@@ -200,6 +232,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         await Until("default", "a", IsReady, "the pod");
 
         var metrics = (await client.GetAsync(port, "/metrics")).Split('\n');
+        Assert.Contains(metrics, line => line.Split(' ') is ["kubelet_pod_start_total_duration_seconds_count", not "0"]);
         Assert.Contains(
             "# TYPE prober_probe_total counter",
             metrics.Intersect((await client.GetAsync(port, "/metrics/probes")).Split('\n'))
@@ -411,6 +444,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
                 },
             },
             "NodeUnpublishVolume" when _isStuck => throw new RpcException(new(StatusCode.Internal, "target is busy")),
+            "NodeExpandVolume" when _expansion != StatusCode.OK => throw new RpcException(new(_expansion, "no room")),
             _ => new Wire.Nothing(),
         };
     }

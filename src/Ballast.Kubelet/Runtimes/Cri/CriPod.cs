@@ -37,6 +37,8 @@ internal sealed class CriPod : IRuntimePod
 
     public IReadOnlyDictionary<string, MountedVolume> Volumes => _volumes.Mounted;
 
+    public TimeSpan PullTime => _images.PullTime;
+
     public bool RunsContainers => true;
 
     private ResourceManagers Resources => _environment.Resources!;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text.Json.Nodes;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.ComponentBase.Linux;
@@ -20,7 +19,6 @@ namespace Ballast.Kubelet.Volumes.Csi;
 /// </summary>
 internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers, CsiRecords records, PodEnvironment environment)
 {
-    private const string ResizePending = "FileSystemResizePending";
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -138,39 +136,48 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             : throw new RuntimeException($"VolumeAttachment {attachment.Name()} is not attached, or is being deleted");
     }
 
-    private static bool IsResizePending(CsiVolume volume) => volume.Claim!.Status.Conditions?.Any(c => c.Type == ResizePending) == true;
-
     /// <summary>The first node that expands a volume ends the claim's condition. The others can tell only by its size.</summary>
     private static bool NeedsExpansion(CsiVolume volume, CsiRecord record) =>
-        IsResizePending(volume) || (volume.ExpandsOnEveryNode && record.Size < volume.Size && volume.Size <= volume.ReportedSize);
+        ClaimExpansion.IsPending(volume.Claim!)
+        || (volume.ExpandsOnEveryNode && record.Size < volume.Size && volume.Size <= volume.ReportedSize);
 
     /// <summary>Finishes what the driver's resizer began. A failure leaves the volume usable, and the next refresh tries again.</summary>
     private async Task<bool> TryExpandAsync(CsiVolume volume, CsiCalls calls, CancellationToken cancel)
     {
         var (claim, size) = (volume.Claim!, volume.Spec.Capacity["storage"]);
-        var patch = new
-        {
-            metadata = new { resourceVersion = claim.ResourceVersion() },
-            status = new
-            {
-                capacity = new { storage = size },
-                conditions = claim.Status.Conditions?.Where(c => c.Type is not (ResizePending or "Resizing" or "NodeResizeError")),
-                allocatedResourceStatuses = new JsonObject { ["storage"] = null },
-            },
-        };
         try
         {
             await calls.ExpandAsync(size.ToInt64(), cancel);
-            if (IsResizePending(volume))
-                await api.Resources<V1PersistentVolumeClaim>().MergePatchAsync(claim.Namespace(), claim.Name(), patch, cancel, "status");
-            Emit(EventType.Normal, "FileSystemResizeSuccessful", $"succeeded for volume \"{claim.Spec.VolumeName}\" {node.Name}");
-            return true;
         }
         catch (Exception e) when (e is RuntimeException or HttpOperationException)
         {
-            Emit(EventType.Warning, "VolumeResizeFailed", $"failed for volume \"{claim.Spec.VolumeName}\" : {e.ApiMessage}");
+            Warn(e);
+            await TryReportAsync(ClaimExpansion.Failed(claim, e, environment.Time.GetUtcNow().UtcDateTime));
             return false;
         }
+        if (!await TryReportAsync(ClaimExpansion.Finished(claim, size)))
+            return false;
+        Emit(EventType.Normal, "FileSystemResizeSuccessful", $"succeeded for volume \"{claim.Spec.VolumeName}\" {node.Name}");
+        return true;
+
+        async Task<bool> TryReportAsync(object? patch)
+        {
+            try
+            {
+                if (patch is not null)
+                    await api.Resources<V1PersistentVolumeClaim>()
+                        .MergePatchAsync(claim.Namespace(), claim.Name(), patch, cancel, "status");
+                return true;
+            }
+            catch (HttpOperationException e)
+            {
+                Warn(e);
+                return false;
+            }
+        }
+
+        void Warn(Exception e) =>
+            Emit(EventType.Warning, "VolumeResizeFailed", $"failed for volume \"{claim.Spec.VolumeName}\" : {e.ApiMessage}");
 
         void Emit(string type, string reason, string outcome) =>
             environment.Events.Record(volume.Pod, null, type, reason, "MountVolume.NodeExpandVolume " + outcome);

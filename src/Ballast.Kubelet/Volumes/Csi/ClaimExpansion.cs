@@ -1,0 +1,64 @@
+using System.Text.Json.Nodes;
+using Grpc.Core;
+using k8s.Models;
+
+namespace Ballast.Kubelet.Volumes.Csi;
+
+/// <summary>The merge patches that tell a claim's status how its expansion on the node went.</summary>
+internal static class ClaimExpansion
+{
+    private const string Pending = "FileSystemResizePending";
+    private const string Error = "NodeResizeError";
+
+    public static bool IsPending(V1PersistentVolumeClaim claim) => claim.Status.Conditions?.Any(c => c.Type == Pending) == true;
+
+    /// <returns>Null if the claim does not wait for this node.</returns>
+    public static object? Finished(V1PersistentVolumeClaim claim, ResourceQuantity size) =>
+        !IsPending(claim)
+            ? null
+            : Patch(
+                claim,
+                new
+                {
+                    capacity = new { storage = size },
+                    conditions = claim.Status.Conditions.Where(c => c.Type is not (Pending or "Resizing" or Error)),
+                    allocatedResourceStatuses = new JsonObject { ["storage"] = null },
+                }
+            );
+
+    /// <returns>Null if the claim says so already, or the driver may still be at work.</returns>
+    public static object? Failed(V1PersistentVolumeClaim claim, Exception failure, DateTime now)
+    {
+        if (!IsPending(claim) || failure.InnerException is not RpcException { StatusCode: var code } || !IsFinal(code))
+            return null;
+        var known = claim.Status.Conditions.FirstOrDefault(c => c.Type == Error);
+        var error = new V1PersistentVolumeClaimCondition
+        {
+            Type = Error,
+            Status = "True",
+            Message = $"failed to expand pvc with {failure.Message}",
+            LastTransitionTime = known?.LastTransitionTime ?? now,
+        };
+        // This state lets the resizer take up another size. In its own states it is doing that already.
+        var becomesInfeasible =
+            code is StatusCode.InvalidArgument or StatusCode.OutOfRange or StatusCode.NotFound
+            && claim.Status.AllocatedResourceStatuses?.Any(s => s is ("storage", "NodeResizePending" or "NodeResizeInProgress")) == true;
+        var conditions = claim.Status.Conditions.Where(c => c.Type != Error).Append(error);
+        if (becomesInfeasible)
+            return Patch(claim, new { conditions, allocatedResourceStatuses = new { storage = "NodeResizeInfeasible" } });
+        return known?.Message == error.Message ? null : Patch(claim, new { conditions });
+    }
+
+    private static bool IsFinal(StatusCode code) =>
+        code
+            is not (
+                StatusCode.Aborted
+                or StatusCode.Cancelled
+                or StatusCode.DeadlineExceeded
+                or StatusCode.ResourceExhausted
+                or StatusCode.Unavailable
+            );
+
+    private static object Patch(V1PersistentVolumeClaim claim, object status) =>
+        new { metadata = new { resourceVersion = claim.ResourceVersion() }, status };
+}
