@@ -9,6 +9,8 @@ internal sealed class ComponentSchemas(SchemaCatalog catalog)
 {
     public const string Prefix = "#/components/schemas/";
 
+    public const string SelectableFields = "x-kubernetes-selectable-fields";
+
     private const string Meta = "io.k8s.apimachinery.pkg.apis.meta.v1.";
 
     private readonly SortedDictionary<string, JsonObject> _schemas = new(StringComparer.Ordinal);
@@ -33,7 +35,7 @@ internal sealed class ComponentSchemas(SchemaCatalog catalog)
         if (resource.CustomSchema is null)
             return Reference(resource.SchemaName);
         if (!_schemas.ContainsKey(resource.SchemaName))
-            Add(resource.SchemaName, Envelope(resource.CustomSchema.Source!.DeepClone().AsObject(), resource.Kind, "ObjectMeta"));
+            Add(resource.SchemaName, Envelope(resource.CustomSchema.Source!.DeepClone().AsObject(), resource, resource.Kind, "ObjectMeta"));
         return new JsonObject { ["$ref"] = Prefix + resource.SchemaName };
     }
 
@@ -66,6 +68,7 @@ internal sealed class ComponentSchemas(SchemaCatalog catalog)
                             },
                         },
                     },
+                    resource,
                     kind,
                     "ListMeta"
                 )
@@ -131,7 +134,7 @@ internal sealed class ComponentSchemas(SchemaCatalog catalog)
     }
 
     // A CRD's schema need not spell out what every object has.
-    private static JsonObject Envelope(JsonObject schema, GroupVersionKind kind, string metadata)
+    private static JsonObject Envelope(JsonObject schema, ServedResource resource, GroupVersionKind kind, string metadata)
     {
         var properties = schema.ObjectAt("properties");
         var model = SchemaCatalog.BuiltIn["io.k8s.api.core.v1.ConfigMap"].Source!["properties"]!;
@@ -152,6 +155,10 @@ internal sealed class ComponentSchemas(SchemaCatalog catalog)
                 ["version"] = kind.Version,
             }
         );
+        if (resource.SelectableFields.Count > 0)
+            schema[SelectableFields] = new JsonArray([
+                .. resource.SelectableFields.Select(path => new JsonObject { ["fieldPath"] = path }),
+            ]);
         return schema;
     }
 }

@@ -14,7 +14,12 @@ internal static class CustomSchemaV2
     public static JsonObject Of(JsonObject schema)
     {
         if (KeepsUnknownFields(schema))
-            return new() { ["type"] = "object", [Kinds] = schema[Kinds]?.DeepClone() };
+        {
+            var open = new JsonObject { ["type"] = "object", [Kinds] = schema[Kinds]?.DeepClone() };
+            if (schema[ComponentSchemas.SelectableFields] is { } fields)
+                open[ComponentSchemas.SelectableFields] = fields.DeepClone();
+            return open;
+        }
         var copy = schema.DeepClone().AsObject();
         Loosen(copy);
         return copy;

@@ -24,6 +24,9 @@ public sealed record ServedResource
     /// <summary>The schema of a custom resource; null for a built-in type, which the catalog has.</summary>
     public Schema? CustomSchema { get; init; }
 
+    /// <summary>What field selectors may name besides the metadata. Only those of custom resources are published.</summary>
+    public IReadOnlyList<string> SelectableFields { get; init; } = [];
+
     public IReadOnlyList<ServedSubresource> Subresources { get; init; } = [];
 }
 

@@ -5,6 +5,7 @@ using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Backends;
 using Ballast.ApiServer.Handlers;
 using Ballast.ApiServer.Handlers.Connect;
+using Ballast.ApiServer.Registry;
 
 namespace Ballast.ApiServer.Aggregation;
 
@@ -55,14 +56,14 @@ internal sealed class ExtensionServer(JsonObject spec, BackendConnections connec
     }
 
     /// <exception cref="HttpRequestException">The server did not answer with a JSON object in time.</exception>
-    public async Task<JsonObject> GetAsync(string path, CancellationToken cancel)
+    public async Task<JsonObject> GetAsync(string path, CancellationToken cancel, string accept = MediaTypes.Json)
     {
         using var http = new HttpClient(As(Aggregator), disposeHandler: false)
         {
             Timeout = DocumentTimeout,
             MaxResponseContentBufferSize = MaxDocumentBytes,
         };
-        http.DefaultRequestHeaders.Accept.ParseAdd(MediaTypes.Json);
+        http.DefaultRequestHeaders.Accept.ParseAdd(accept);
         try
         {
             return JsonText.Parse(await http.GetByteArrayAsync(Url(path, ""), cancel)) as JsonObject
@@ -70,7 +71,43 @@ internal sealed class ExtensionServer(JsonObject spec, BackendConnections connec
         }
         catch (Exception failure) when (failure is FormatException or OperationCanceledException && !cancel.IsCancellationRequested)
         {
-            throw new HttpRequestException(failure is FormatException ? failure.Message : "context deadline exceeded");
+            throw failure is FormatException
+                ? new HttpRequestException(HttpRequestError.InvalidResponse, failure.Message)
+                : new("context deadline exceeded");
+        }
+    }
+
+    /// <summary>The APIResourceList of the version. A server that answers without one is asked for the aggregated form.</summary>
+    /// <inheritdoc cref="GetAsync"/>
+    public async Task<JsonObject> DiscoverAsync(GroupVersion version, CancellationToken cancel)
+    {
+        try
+        {
+            var list = await GetAsync($"/apis/{version}", cancel);
+            return list.ContainsKey("resources") ? list : await FindAggregatedAsync(version, cancel) ?? list;
+        }
+        catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.InvalidResponse)
+        {
+            if (await FindAggregatedAsync(version, cancel) is { } entry)
+                return entry;
+            throw;
+        }
+    }
+
+    private async Task<JsonObject?> FindAggregatedAsync(GroupVersion version, CancellationToken cancel)
+    {
+        try
+        {
+            var groups = await GetAsync("/apis", cancel, "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList");
+            return groups
+                .Objects("items")
+                .Where(group => group.Text("metadata", "name") == version.Group)
+                .SelectMany(group => group.Objects("versions"))
+                .FirstOrDefault(entry => entry.Text("version") == version.Version);
+        }
+        catch (HttpRequestException)
+        {
+            return null; // servers need not have this form
         }
     }
 

@@ -40,7 +40,7 @@ internal sealed class RemoteApiService(JsonObject apiService, ExtensionServer se
     {
         try
         {
-            var found = Api with { Resources = Newest(Api.Resources, await server.GetAsync($"/apis/{Api.Version}", cancel)) };
+            var found = Api with { Resources = Newest(Api.Resources, await server.DiscoverAsync(Api.Version, cancel)) };
             Update(found != Api || time.GetElapsedTime(_openApiRead) >= OpenApiInterval ? await WithOpenApiAsync(found, cancel) : found);
             return ("Passed", "all checks passed");
         }

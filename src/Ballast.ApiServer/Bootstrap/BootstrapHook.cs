@@ -52,7 +52,7 @@ public sealed class BootstrapHooks(IReadOnlyList<PostStartHook> parts, TimeProvi
         try
         {
             var store = catalog.Find(wanted.Resource) ?? throw new InvalidOperationException($"{wanted.Resource} is not served");
-            await EnsureAsync(store, wanted.Document, reconciliation, cancel);
+            await EnsureAsync(store, wanted.Document, reconciliation, new(catalog, time, log), cancel);
             return true;
         }
         catch (Exception failure) when (failure is StatusException or StorageException)
@@ -67,7 +67,13 @@ public sealed class BootstrapHooks(IReadOnlyList<PostStartHook> parts, TimeProvi
         }
     }
 
-    private static async Task EnsureAsync(IResourceStore store, JsonObject wanted, IReconciliation reconciliation, CancellationToken cancel)
+    private static async Task EnsureAsync(
+        IResourceStore store,
+        JsonObject wanted,
+        IReconciliation reconciliation,
+        ServerEvents events,
+        CancellationToken cancel
+    )
     {
         var request = new ResourceRequest(UserInfo.ApiServer, wanted.Namespace, wanted.Name)
         {
@@ -80,7 +86,8 @@ public sealed class BootstrapHooks(IReadOnlyList<PostStartHook> parts, TimeProvi
             await CreateAsync();
             return;
         }
-        switch (reconciliation.Reconcile(existing.ToDocument(), wanted))
+        var found = existing.ToDocument();
+        switch (reconciliation.Reconcile(found, wanted))
         {
             case ReconcileResult.Changed:
                 _ = await store.UpdateAsync(
@@ -94,6 +101,8 @@ public sealed class BootstrapHooks(IReadOnlyList<PostStartHook> parts, TimeProvi
                 await CreateAsync();
                 break;
             default:
+                if (reconciliation.Warning(found, wanted) is var (reason, message))
+                    await events.WarnAsync(found, reason, message, cancel);
                 break;
         }
 

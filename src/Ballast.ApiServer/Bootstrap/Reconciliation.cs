@@ -19,6 +19,9 @@ public interface IReconciliation
     /// <param name="existing">Changed in place.</param>
     /// <param name="wanted">Shared: read only.</param>
     ReconcileResult Reconcile(JsonObject existing, JsonObject wanted);
+
+    /// <summary>The event for an object that stays as it is although it differs; null for none.</summary>
+    (string Reason, string Message)? Warning(JsonObject existing, JsonObject wanted) => null;
 }
 
 /// <summary>Once made, the object belongs to the users.</summary>
@@ -35,15 +38,23 @@ internal sealed class ServiceRangeReconciliation : IReconciliation
 {
     public ReconcileResult Reconcile(JsonObject existing, JsonObject wanted)
     {
-        var (held, asked) = (
-            existing["spec"]!.AsObject().StringsAt("cidrs").ToList(),
-            wanted["spec"]!.AsObject().StringsAt("cidrs").ToList()
-        );
+        var (held, asked) = (RangesOf(existing), RangesOf(wanted));
         if (held.Count != 1 || asked.Count != 2 || held[0] != asked[0])
             return ReconcileResult.Unchanged;
         existing["spec"]!["cidrs"] = wanted["spec"]!["cidrs"]!.DeepClone();
         return ReconcileResult.Changed;
     }
+
+    public (string Reason, string Message)? Warning(JsonObject existing, JsonObject wanted) =>
+        existing.IsBeingDeleted || RangesOf(existing).SequenceEqual(RangesOf(wanted))
+            ? null
+            : (
+                "KubernetesDefaultServiceCIDRInconsistent",
+                $"The default ServiceCIDR keeps {string.Join(',', RangesOf(existing))}, "
+                    + $"although --service-cluster-ip-range is {string.Join(',', RangesOf(wanted))}"
+            );
+
+    private static List<string> RangesOf(JsonObject range) => [.. range["spec"]!.AsObject().StringsAt("cidrs")];
 }
 
 /// <summary>Roles get the rules they lack; their other rules, labels and annotations stay.</summary>

@@ -10,7 +10,7 @@ namespace Ballast.ApiServer.Discovery;
 /// <param name="VersionPriority">Likewise, within the group.</param>
 public sealed record ExtensionApi(GroupVersion Version, long GroupPriority, long VersionPriority)
 {
-    /// <summary>Its APIResourceList; null while the server is unavailable.</summary>
+    /// <summary>Its APIResourceList, or its entry in aggregated discovery; null while the server is unavailable.</summary>
     public JsonObject? Resources { get; init; }
 
     /// <summary>The server's whole document; null if it has none.</summary>
@@ -25,7 +25,9 @@ public sealed record ExtensionApi(GroupVersion Version, long GroupPriority, long
         var version = new JsonObject { ["version"] = Version.Version };
         if (Resources is not null)
             version["resources"] = new JsonArray([
-                .. Resources.Objects("resources").GroupBy(r => r.Text("name").Split('/')[0]).Select(Aggregated),
+                .. Resources.Objects("resources").All(r => r.Has("resource"))
+                    ? Resources.Objects("resources").Select(Checked)
+                    : Resources.Objects("resources").GroupBy(r => r.Text("name").Split('/')[0]).Select(Aggregated),
             ]);
         version["freshness"] = Resources is null ? "Stale" : "Current";
         return version;
@@ -58,5 +60,24 @@ public sealed record ExtensionApi(GroupVersion Version, long GroupPriority, long
             ["responseKind"] = DiscoveryDocuments.KindDocument(version.WithKind(entry.Text("kind"))),
             ["verbs"] = new JsonArray([.. entry.Strings("verbs")]),
         };
+    }
+
+    /// <summary>Only known fields of the right types: one malformed entry would break discovery for every client.</summary>
+    private static JsonObject Checked(JsonObject entry)
+    {
+        var kind = entry.Object("responseKind");
+        var copy = new JsonObject
+        {
+            ["responseKind"] = DiscoveryDocuments.KindDocument(new(kind.Text("group"), kind.Text("version"), kind.Text("kind"))),
+        };
+        foreach (var field in (string[])["resource", "subresource", "scope", "singularResource"])
+            if (entry.Has(field))
+                copy[field] = entry.Text(field);
+        foreach (var field in (string[])["verbs", "shortNames", "categories"])
+            if (entry.Has(field))
+                copy[field] = new JsonArray([.. entry.Strings(field)]);
+        if (entry.Has("subresources"))
+            copy["subresources"] = new JsonArray([.. entry.Objects("subresources").Select(Checked)]);
+        return copy;
     }
 }

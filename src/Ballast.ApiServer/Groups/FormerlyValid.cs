@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Groups.Core;
+using Ballast.ApiServer.Groups.Resource;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Registry.Validation;
 using Ballast.ComponentBase;
@@ -16,6 +17,8 @@ internal static class FormerlyValid
     {
         if (resource == "statefulsets")
             yield return Refuse("metadata.name", name => NameRules.DnsLabel(name.ToString()).Any(), name => name.DnsLabel());
+        if (resource == "resourceslices")
+            yield return Refuse("spec.devices.*", BindingConditions.AreWrongIn, BindingConditions.Check);
         if (PodSpecOf(resource) is not { } spec)
             yield break;
         yield return Refuse(spec, HasDevicesWithoutHostUsers, PodSpecValidation.ForbidVolumeDevices);

@@ -72,6 +72,7 @@ internal sealed class GroupVersionDocuments
 
     private static string Describe(ServedResource resource) =>
         $"{resource.Resource} {resource.Kind} {resource.Namespaced} {resource.SchemaName} {string.Join(',', resource.Verbs)} "
+        + $"{string.Join(',', resource.SelectableFields)} "
         + string.Join(' ', resource.Subresources.Select(s => $"{s.Name} {s.Kind} {s.SchemaName} {string.Join(',', s.Verbs)}"));
 
     private static ServedResource ServedOf(ResourceDefinition definition, ResourceVersion version)
@@ -84,6 +85,7 @@ internal sealed class GroupVersionDocuments
             Namespaced = definition.Namespaced,
             Verbs = definition.Verbs,
             SchemaName = version.SchemaName,
+            SelectableFields = [.. definition.SelectableFields.Keys],
             Subresources = [.. definition.Subresources.Values.Select(s => SubresourceOf(s, groupVersion, definition, version))],
         };
     }

@@ -66,7 +66,7 @@ internal sealed class FieldOwnership(ResourceDefinition definition, IResourceCat
             "status" => schema
                 .Properties.Keys.Union(["spec"])
                 .Where(field => field is not ("status" or "metadata"))
-                .Aggregate(IsCustom(definition) ? Metadata : KeptMetadata(definition), (set, field) => set.Union(FieldSet.Of(field))),
+                .Aggregate(IsCustom(definition) ? Metadata : LeftByStatus(definition), (set, field) => set.Union(FieldSet.Of(field))),
             // Parts of a pod's spec.
             "resize" or "ephemeralcontainers" => Status.Union(Metadata),
             "approval" => FieldSet.Of("spec").Union(FieldSet.Of("status", "certificate")),
@@ -74,9 +74,9 @@ internal sealed class FieldOwnership(ResourceDefinition definition, IResourceCat
             _ => FieldSet.Empty,
         };
 
-    private static FieldSet KeptMetadata(ResourceDefinition definition) =>
+    private static FieldSet LeftByStatus(ResourceDefinition definition) =>
         definition.Subresources.GetValueOrDefault("status")?.Handler is FieldSubresource { Strategy: StatusStrategy status }
-            ? status.KeptMetadata.Aggregate(FieldSet.Empty, (set, field) => set.Union(FieldSet.Of("metadata", field)))
+            ? status.KeptMetadata.Aggregate(status.Unowned, (set, field) => set.Union(FieldSet.Of("metadata", field)))
             : FieldSet.Empty;
 
     private bool Serves(string apiVersion) =>

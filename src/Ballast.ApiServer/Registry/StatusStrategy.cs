@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Apply;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry.Validation;
 
@@ -21,6 +22,9 @@ internal class StatusStrategy : ResourceStrategy
 
     /// <summary>The fields of the metadata that stay as they were, too.</summary>
     public virtual IReadOnlyList<string> KeptMetadata { get; init; } = [];
+
+    /// <summary>The fields of the status that this subresource makes nobody the manager of.</summary>
+    public virtual FieldSet Unowned => FieldSet.Empty;
 
     public override void Default(JsonObject document) => _main.Default(document);
 

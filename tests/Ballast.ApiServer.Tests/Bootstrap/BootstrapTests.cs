@@ -36,7 +36,9 @@ public sealed class BootstrapTests
         await RunAsync();
         await RunWithAsync("10.96.0.0/16", "fd00::/112");
         Assert.Equal("""["10.96.0.0/16","fd00::/112"]""", await RangesAsync());
+        Assert.Equal(0, await CountAsync("events", ""));
         await RunWithAsync("10.97.0.0/16");
+        Assert.Equal(1, await CountAsync("events", ""));
         Assert.Equal("""["10.96.0.0/16","fd00::/112"]""", await RangesAsync());
 
         Task RunWithAsync(params string[] ranges) =>

@@ -109,7 +109,10 @@ public sealed class AggregationTests(ExtensionFixture fixture) : ExtensionTest(f
             """,
             await DiscoveredAsync()
         );
-        Assert.Equal("wardle.example.com", (await GetAsync("/apis")).Objects("groups").First().Text("name"));
+        Assert.Equal(
+            ["apiregistration.k8s.io", "wardle.example.com"],
+            (await GetAsync("/apis")).Objects("groups").Take(2).Select(g => g.Text("name"))
+        );
         Assert.True((await GetAsync("/openapi/v3" + Root)).Has("paths", Flunders));
         var v2 = await GetAsync("/openapi/v2");
         Assert.Equal((true, false), (v2.Has("definitions", "Flunder"), v2.Has("paths", "/elsewhere")));
@@ -134,6 +137,32 @@ public sealed class AggregationTests(ExtensionFixture fixture) : ExtensionTest(f
         (await SendAsync("DELETE", ApiService)).Succeeded();
         await Eventually.TrueAsync(async () => (await SendAsync("GET", Flunders)).Code == 404);
         Assert.Null(await DiscoveredAsync());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("{}")]
+    public async Task An_extension_may_have_only_aggregated_discovery(string plain)
+    {
+        await RegisterAsync();
+        var groups = Yaml(
+            "items: [{metadata: {name: wardle.example.com}, versions: [{version: v1, resources: [{resource: a, verbs: 1}]}]}]"
+        );
+        Fixture.Handlers["apis"] = http =>
+            http.Request.Path == Root ? http.Response.WriteAsync(plain, http.RequestAborted) : WriteAsync(http, groups);
+
+        await PatchAsync(
+            ApiService + "?fieldManager=test",
+            Merged(
+                    (await GetAsync(ApiService)).ToJsonString(),
+                    "{metadata: {managedFields: null, resourceVersion: null}, spec: {versionPriority: 11}}"
+                )
+                .ToJsonString()
+        );
+
+        await Eventually.TrueAsync(async () =>
+            (await DiscoveredAsync()).Objects("resources").Any(r => r.Text("resource") == "a" && r["verbs"] is JsonArray)
+        );
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public static class LocalApiServices
     /// </summary>
     public static (int Group, int Version) PriorityOf(string group) =>
         group == "apiregistration.k8s.io"
-            ? (18000, 15)
+            ? (int.MaxValue, 15) // no extension may take the name that it is removed by
             : Served.Where(s => s.Group == group).Select(s => (s.GroupPriority, s.VersionPriority)).FirstOrDefault(OfCustomResources);
 
     public static IEnumerable<JsonObject> All => Served.Select(s => Document(s));

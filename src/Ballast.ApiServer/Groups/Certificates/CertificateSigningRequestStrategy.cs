@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Apply;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Registry;
@@ -212,6 +213,9 @@ internal sealed class CertificateApprovalStrategy(CertificateSigningRequestStrat
 /// <summary>Sets the certificate or the failure. The approval decision is unchanged.</summary>
 internal sealed class CertificateStatusStrategy(CertificateSigningRequestStrategy main, TimeProvider time) : StatusStrategy(main)
 {
+    /// <summary>A signer that applies the whole status must not conflict with the approver.</summary>
+    public override FieldSet Unowned { get; } = FieldSet.Of("status", "conditions");
+
     public override void PrepareForUpdate(JsonObject document, JsonObject old)
     {
         base.PrepareForUpdate(document, old);

@@ -23,6 +23,7 @@ internal sealed class ResourceClaimStatusStrategy(ResourceClaimStrategy main) : 
 {
     private const int MaxConsumers = 256;
     private const int MaxResults = 32;
+    private const int MaxConfigs = 64;
 
     public override IReadOnlyList<string> KeptMetadata => AllMetadata;
 
@@ -74,9 +75,11 @@ internal sealed class ResourceClaimStatusStrategy(ResourceClaimStrategy main) : 
             result["driver"].DriverName();
             result["pool"].PoolName();
             result["device"].RequiredLabel();
+            BindingConditions.CheckCounts(result);
             if (result["shareID"] is { IsPresent: true } share && !(Guid.TryParse(share.Text, out var id) && $"{id}" == share.Text))
                 share.Invalid("must be a lowercase UUID in 8-4-4-4-12 format");
         }
+        allocation["devices"]["config"].MaxItems(MaxConfigs);
         foreach (var config in allocation["devices"]["config"].Items)
         {
             config["source"].RequiredOneOf("FromClaim", "FromClass");

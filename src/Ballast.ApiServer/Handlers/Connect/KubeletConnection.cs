@@ -38,17 +38,20 @@ public sealed class KubeletConnection : IDisposable
     {
         (_catalog, _addressTypes) = (catalog, addressTypes);
         var trust = authorities is null ? ServerTrust.Any : ServerTrust.Current(() => ServerTrust.Of(authorities()));
-        _http = new HttpMessageInvoker(
-            new HttpTransport
-            {
-                Trust = trust.Except(presented => IsApiServer(presented) ? "is an API server's, not a kubelet's" : null),
-                ClientCertificate = clientCertificate,
-                Connect = new ForwardConnections(own).ConnectAsync,
-                ConnectTimeout = TimeSpan.FromSeconds(10),
-                // Kubelets see a renewed certificate long before the old one expires.
-                ConnectionLifetime = TimeSpan.FromMinutes(5),
-            }.CreateHandler()
-        );
+        (_http, Unverified) = (Open(trust), Open(ServerTrust.Any));
+
+        HttpMessageInvoker Open(ServerTrust trusted) =>
+            new(
+                new HttpTransport
+                {
+                    Trust = trusted.Except(presented => IsApiServer(presented) ? "is an API server's, not a kubelet's" : null),
+                    ClientCertificate = clientCertificate,
+                    Connect = new ForwardConnections(own).ConnectAsync,
+                    ConnectTimeout = TimeSpan.FromSeconds(10),
+                    // Kubelets see a renewed certificate long before the old one expires.
+                    ConnectionLifetime = TimeSpan.FromMinutes(5),
+                }.CreateHandler()
+            );
     }
 
     /// <summary>
@@ -74,6 +77,9 @@ public sealed class KubeletConnection : IDisposable
     /// <summary>The client that kubelets accept.</summary>
     internal HttpMessageInvoker Http => _http;
 
+    /// <summary>The same for any certificate but an API server's. Only logs may ask for it: they help to mend an expired one.</summary>
+    internal HttpMessageInvoker Unverified { get; }
+
     /// <summary>Sends a request of this server's own to a URL from <see cref="LocateAsync"/>.</summary>
     internal Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel) =>
         HttpForwarding.SendAsync(_http, request, cancel);
@@ -86,7 +92,11 @@ public sealed class KubeletConnection : IDisposable
         return TargetOf(stored.ToDocument()).Uri(path, query);
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _http.Dispose();
+        Unverified.Dispose();
+    }
 
     private ForwardTarget TargetOf(JsonObject node)
     {

@@ -41,21 +41,23 @@ internal sealed class PodLog(IResourceCatalog catalog, KubeletConnection kubelet
                 .Where(context.Request.Query.ContainsKey)
                 .Select(o => KeyValuePair.Create(o, (string?)context.Request.Query[o].ToString()))
         );
-        var path = $"containerLogs/{pod.Key}/{container}";
+        var url = await kubelets.LocateAsync(pod.Node, $"containerLogs/{pod.Key}/{container}", query, cancel);
+        var skipsVerification = context.Request.Query["insecureSkipTLSVerifyBackend"].ToString() is "true" or "True" or "1";
+        var http = skipsVerification ? kubelets.Unverified : kubelets.Http;
         if (!await WebSocketRequest.IsAsync(context))
         {
-            await kubelets.ForwardAsync(
+            await HttpForwarding.ForwardAsync(
+                http,
                 context,
-                pod.Node,
-                path,
-                query,
+                url,
                 (refused, token) => RefusalAsync(refused, request.Name, token),
+                null,
                 cancel
             );
             return;
         }
-        using var question = new HttpRequestMessage(HttpMethod.Get, await kubelets.LocateAsync(pod.Node, path, query, cancel));
-        using var answer = await kubelets.SendAsync(question, cancel);
+        using var question = new HttpRequestMessage(HttpMethod.Get, url);
+        using var answer = await HttpForwarding.SendAsync(http, question, cancel);
         if (await RefusalAsync(answer, request.Name, cancel) is { } refusal)
             throw refusal;
         await SendAsMessagesAsync(context, await answer.Content.ReadAsStreamAsync(cancel), cancel);

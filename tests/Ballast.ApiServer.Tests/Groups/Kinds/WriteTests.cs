@@ -27,6 +27,7 @@ public sealed partial class WriteTests(WriteTests.OwnServer fixture) : IClassFix
             "{nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "
             + "{nodeSelectorTerms: [matchExpressions: [{key: a, operator: Exists}]]}}}",
         ["$GOT"] = "allocation: {devices: {results: [{request: a, driver: d, pool: p, device: x}]}}",
+        ["$65CONFIGS"] = string.Join(", ", Enumerable.Repeat("{source: FromClass, opaque: {driver: d, parameters: {a: b}}}", 65)),
         ["$CSR"] = SigningRequest(),
     };
 

@@ -103,9 +103,11 @@ internal static class Writes
         {spec: {ports: [{port: 80, nodePort: 30001}]}} -> patch {spec: {allocateLoadBalancerNodePorts: false}} => {spec: {ports: [nodePort: 30001]}}
         {spec: {type: ClusterIP, clusterIP: None}} -> patch {spec: {sessionAffinity: ClientIP}} => 200 SessionAffinity is ignored
         {spec: {trafficDistribution: PreferClose}} => 201 is deprecated
+        {spec: {type: ExternalName, externalName: a.io, internalTrafficPolicy: Local}} => {spec: {internalTrafficPolicy: null}}
         {metadata: {name: null}} => 422 name or generateName is required
 
         # nodes spec: {}
+        {} -> status {status: {nodeInfo: {swap: {capacity: 0}}}} => 422 must be greater than zero
         {} -> status {status: {capacity: {cpu: -1}}} => 422 must be greater than or equal to 0
         {status: {allocatable: {a.io/b: 500m}}} => 422 must be an integer
         {} -> status {status: {declaredFeatures: [B, A]}} => 422 must be sorted
@@ -138,6 +140,7 @@ internal static class Writes
         {} -> status {status: {conditions: [{type: A, status: 'True', reason: a b, lastTransitionTime: $EARLY}]}} => 422 a condition reason must start with
 
         # certificatesigningrequests spec: {signerName: a.io/b, usages: [client auth], request: $CSR}
+        {} -> status {status: {conditions: [+Failed]}} => {metadata: {managedFields: [subresource: null]}, status: {conditions: [type: Failed]}}
         {} -> status {status: {conditions: [+Approved]}} => 422 may not add a condition
         {} -> approval {status: {conditions: [+Approved]}} -> status {status: {conditions: null}} => 422 may not remove a condition
         {} -> approval {status: {conditions: [+Approved]}} -> approval {status: {conditions: null}} => 422 may not remove a condition
@@ -145,12 +148,20 @@ internal static class Writes
         {} -> approval {status: {conditions: [{type: Approved, status: 'True', lastTransitionTime: $EARLY}]}} -> approval {status: {conditions: [+Approved]}} => {status: {conditions: [lastTransitionTime: $EARLY]}}
 
         # resourceclaims spec: {devices: {$DEVICES}}
+        {} -> status {status: {allocation: {devices: {results: [{request: a, driver: d, pool: p, device: x, bindingConditions: [a, b, c, d, e]}]}}}} => 422 must have at most 4
+        {} -> status {status: {allocation: {devices: {config: [$65CONFIGS]}}}} => 422 must have at most 64
         {} -> status {status: {devices: [{driver: d, pool: p, device: x}]}} => 422 must be an allocated device
         {} -> status {status: {$GOT, devices: [{driver: d, pool: p, device: x, networkData: {ips: [10.0.0.1]}}]}} => 422 must be a valid address in CIDR form
         {} -> status {status: {$GOT, devices: [{driver: d, pool: p, device: x, networkData: {ips: ['FD00::1/64']}}]}} => 422 must be in canonical form
         {} -> status {status: {$GOT, devices: [{driver: d, pool: p, device: x, conditions: [+A]}]}} => 422 reason: Required value
         {} -> status {status: {$GOT, devices: [{driver: d, pool: p, device: x, networkData: {ips: [10.0.0.1/24]}}]}} -> status {status: {allocation: null}} => {status: {devices: null}}
         {} -> status {metadata: {finalizers: [a.io/b]}} => {metadata: {finalizers: null}}
+
+        # resourceslices spec: {driver: d, nodeName: a, pool: {name: p, resourceSliceCount: 1}}
+        {spec: {devices: [{name: x, bindingConditions: [a], bindingFailureConditions: [b]}]}} => {}
+        {spec: {devices: [{name: x, bindingConditions: [a]}]}} => 422 must be set together
+        {spec: {devices: [{name: x, bindingConditions: [a], bindingFailureConditions: [a]}]}} => 422 Duplicate value
+        {spec: {devices: [{name: x, bindingConditions: [a], bindingFailureConditions: [b c]}]}} => 422 bindingFailureConditions[0]: Invalid value
 
         # volumeattachments spec: {attacher: a, nodeName: a, source: {persistentVolumeName: a}}
         {} -> status {status: {attachError: {errorCode: -1}}} => 422 errorCode
@@ -186,6 +197,9 @@ internal static class Writes
         # statefulsets spec: {selector: {matchLabels: {a: b}}, $T}
         restore {metadata: {name: a.b}} -> patch {spec: {replicas: 2}} => {}
 
+        # resourceslices spec: {driver: d, nodeName: a, pool: {name: p, resourceSliceCount: 1}}
+        restore {spec: {devices: [{name: x, bindingConditions: [a]}]}} -> patch {spec: {pool: {generation: 2}}} -> delete {} => {}
+
         # services spec: {ports: [port: 80]}
         restore {status: {loadBalancer: {ingress: [ip: a]}}} -> status {status: {conditions: [+A]}} -> patch {metadata: {labels: {a: b}}} => {}
 
@@ -210,6 +224,9 @@ internal static class Writes
 
         # resourcequotas spec: {hard: {pods: 1500m}}
         {} -> status {status: {hard: {pods: 1500m}, used: {pods: 0}}} => {}
+
+        # resourceclaims spec: {devices: {$DEVICES}}
+        {} -> status {status: {allocation: {devices: {results: [{request: a, driver: d, pool: p, device: x, bindingConditions: [a]}]}}}} => {}
 
         # servicecidrs spec: {cidrs: [10.201.0.0/24]}
         {} -> status {status: {conditions: [{type: Ready, status: 'True', reason: ''}]}} => {}

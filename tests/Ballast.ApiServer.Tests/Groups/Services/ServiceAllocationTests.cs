@@ -161,6 +161,28 @@ public sealed class ServiceAllocationTests
     }
 
     [Fact]
+    public async Task A_service_from_before_clusterIPs_keeps_its_address()
+    {
+        await RangeAsync("10.96.0.0/24");
+        var (old, updated) = (Service("s", "clusterIP: 10.96.0.7"), Service("s", "clusterIP: 10.96.0.7"));
+        await WriteAsync(old);
+        old.ObjectAt("spec").Remove("clusterIPs");
+        await _catalog["services"].AddAsync(old);
+
+        await new ServiceAllocationRepair(
+            _catalog,
+            _raw,
+            BuiltInOptions.Default.NodePorts,
+            new FakeTimeProvider(),
+            new WarningLog()
+        ).RunOnceAsync(Cancel);
+        await WriteAsync(updated, old);
+        Assert.Equal(["10.96.0.7"], await AddressesAsync());
+        await WriteAsync(null, old);
+        Assert.Empty(await AddressesAsync());
+    }
+
+    [Fact]
     public async Task Repair_finds_what_a_crash_left()
     {
         await RangeAsync("10.96.0.0/24");

@@ -160,6 +160,8 @@ public sealed class KubeletTests(ApiServerFixture fixture) : IAsyncLifetime
         Assert.Equal("one\ntwo\n", await right.Admin.GetStringAsync($"{_pods}/a/log?container=c", Cancel));
         // The API server's own authority is another one.
         await using var wrong = await StartAsync(o => o with { KubeletCertificateAuthority = o.ClientCaFile });
+        var (unverified, _) = await wrong.SendAsync(HttpMethod.Get, $"{_pods}/a/log?container=c&insecureSkipTLSVerifyBackend=true");
+        Assert.Equal(HttpStatusCode.Unauthorized, unverified); // the kubelet's answer to a server without a client certificate
         var (code, status) = await wrong.SendAsync(HttpMethod.Get, $"{_pods}/a/log?container=c");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "ServiceUnavailable"), (code, status.StringAt("reason")));
     }

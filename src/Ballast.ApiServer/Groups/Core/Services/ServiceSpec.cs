@@ -30,8 +30,11 @@ internal static class ServiceSpec
         public bool NeedsHealthCheckPort =>
             service.ServiceType == "LoadBalancer" && service.Text("spec", "externalTrafficPolicy") == "Local";
 
-        /// <summary>Its cluster IPs; none if it is headless.</summary>
-        public IEnumerable<string> ClusterIps => service.Strings("spec", "clusterIPs").Where(ip => ip is not ("" or Headless));
+        /// <summary>
+        /// Its cluster IPs; none if it is headless. A Service last written before Kubernetes 1.20 has only <c>clusterIP</c>.
+        /// </summary>
+        public IEnumerable<string> ClusterIps =>
+            service.Strings("spec", "clusterIPs").DefaultIfEmpty(service.Text("spec", "clusterIP")).Where(ip => ip is not ("" or Headless));
 
         public IEnumerable<JsonObject> Ports => service.Objects("spec", "ports");
 

@@ -42,6 +42,8 @@ internal sealed class ServiceStrategy : ResourceStrategy
             spec.SetDefault("externalTrafficPolicy", "Cluster");
         if (document.NeedsClusterIp)
             spec.SetDefault("internalTrafficPolicy", "Cluster");
+        else
+            spec.Remove("internalTrafficPolicy");
         if (document.ServiceType == "LoadBalancer")
             spec.SetDefault("allocateLoadBalancerNodePorts", true);
     }
@@ -149,7 +151,7 @@ internal sealed class ServiceStrategy : ResourceStrategy
         }
 
         if (old.NeedsClusterIp && !document.NeedsClusterIp)
-            DropIfSame("clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy");
+            DropIfSame("clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy");
         if (document.ServiceType != "LoadBalancer")
             document.Object("status", "loadBalancer")?.Clear();
         // A load balancer that stops allocating node ports keeps those that it has.
