@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.JsonPaths;
 using Ballast.ApiMachinery.Objects;
-using Ballast.ApiMachinery.Schemas;
 using Ballast.ApiServer.Backends;
 using Ballast.ApiServer.CustomResources.Conversion;
 using Ballast.ApiServer.Discovery;

@@ -1,12 +1,8 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json.Nodes;
 using System.Threading.Channels;
-using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Admission.Matching;
-using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Backends;
 using Ballast.ApiServer.Registry;
-using Ballast.ApiServer.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Admission.Webhooks;
@@ -80,20 +76,7 @@ internal sealed class FailSafe(RecoveryRules rules, IResourceCatalog catalog, Ti
             _reported.AddOrUpdate(webhook, new(time.GetTimestamp()));
             var state = webhook.FailsOpen ? "does not answer in time" : "is unreachable";
             var message = $"Webhook \"{webhook.Name}\" {state}. Requests that the cluster needs to recover bypass it: {reason}";
-            log.LogWarning("{Message}", message);
-            try
-            {
-                var request = new ResourceRequest(UserInfo.ApiServer, "default", "")
-                {
-                    FieldManager = "kube-apiserver",
-                    SkipsDynamicAdmission = true,
-                };
-                await catalog.Find(new GroupResource("", "events"))!.CreateAsync(request, EventOf(webhook.Configuration, message), cancel);
-            }
-            catch (Exception failure) when (failure is StatusException or StorageException)
-            {
-                log.LogWarning("Unable to write the event about webhook {Webhook}: {Error}", webhook.Name, failure.Message);
-            }
+            await new ServerEvents(catalog, time, log).WarnAsync(webhook.Configuration, "WebhookBypassed", message, cancel);
         }
     }
 
@@ -135,26 +118,4 @@ internal sealed class FailSafe(RecoveryRules rules, IResourceCatalog catalog, Ti
         _bypassed.Writer.TryWrite((webhook, reason));
         return new(webhook);
     }
-
-    private JsonObject EventOf(JsonObject configuration, string message) =>
-        new()
-        {
-            ["kind"] = "Event",
-            ["apiVersion"] = "v1",
-            ["metadata"] = new JsonObject { ["generateName"] = "webhook-bypassed-" },
-            ["involvedObject"] = new JsonObject
-            {
-                ["kind"] = configuration.Kind,
-                ["name"] = configuration.Name,
-                ["uid"] = configuration.Uid,
-                ["apiVersion"] = configuration.ApiVersion,
-            },
-            ["reason"] = "WebhookBypassed",
-            ["message"] = message,
-            ["source"] = new JsonObject { ["component"] = "kube-apiserver" },
-            ["firstTimestamp"] = KubernetesTime.Format(time.GetUtcNow()),
-            ["lastTimestamp"] = KubernetesTime.Format(time.GetUtcNow()),
-            ["count"] = 1,
-            ["type"] = "Warning",
-        };
 }

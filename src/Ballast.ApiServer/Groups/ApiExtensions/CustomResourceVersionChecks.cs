@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Ballast.ApiMachinery.JsonPaths;
 using Ballast.ApiMachinery.Validation;
 using Ballast.ApiServer.Groups.ApiExtensions.Rules;
 using Ballast.ApiServer.Registry.Validation;

@@ -1,11 +1,10 @@
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
-using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace Ballast.ApiServer.Bootstrap;
+namespace Ballast.ApiServer.Registry;
 
 /// <summary>The API server's own events about cluster-scoped objects.</summary>
 internal sealed class ServerEvents(IResourceCatalog catalog, TimeProvider time, ILogger log)
