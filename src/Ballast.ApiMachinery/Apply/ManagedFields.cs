@@ -152,6 +152,9 @@ public static class ManagedFields
         if (live is null || entries.Count > 0)
             return entries;
         var all = Comparison.Of(Fresh(live), live, schema).Except(Unowned).Changed;
+        // Not the status, or its controller's next apply would conflict.
+        if (manager.Subresource.Length == 0)
+            all = all.RecursiveDifference(manager.Ignored);
         entries.Set(
             new(BeforeFirstApply, ManagerId.Update, live.ApiVersion, ""),
             new(all, live.ApiVersion, KubernetesTime.Format(manager.Now))

@@ -21,6 +21,7 @@ internal sealed class FieldOwnership(ResourceDefinition definition, IResourceCat
     {
         if (request.IsApply || request.Restoration is not null)
             return;
+        ObjectMetadata.RemoveEmptyOwnable(document);
         var stored = document.ApiVersion;
         var spoken = request.ApiVersion != stored && Serves(request.ApiVersion) ? request.ApiVersion : stored;
         var version = GroupVersion.Parse(stored);

@@ -94,9 +94,17 @@ internal static class ObjectMetadata
         var metadata = document.Metadata;
         metadata.Remove("resourceVersion");
         metadata.Remove("selfLink");
-        foreach (
-            var field in (string[])["labels", "annotations", "finalizers", "ownerReferences", "managedFields", "generateName", "namespace"]
-        )
+        RemoveEmpty(metadata, ["managedFields", "namespace"]);
+        RemoveEmptyOwnable(document);
+    }
+
+    /// <summary>They are not stored. If their sender became their manager, the next apply of a label would get a conflict.</summary>
+    public static void RemoveEmptyOwnable(JsonObject document) =>
+        RemoveEmpty(document.Metadata, ["labels", "annotations", "finalizers", "ownerReferences", "generateName"]);
+
+    private static void RemoveEmpty(JsonObject metadata, ReadOnlySpan<string> fields)
+    {
+        foreach (var field in fields)
             if (metadata.TryGetPropertyValue(field, out var value) && IsEmpty(value))
                 metadata.Remove(field);
     }

@@ -53,6 +53,7 @@ public sealed class StorageMetrics
         _objects = factory
             .CreateGauge("apiserver_storage_objects", "Number of stored objects at the time of last check split by kind.", ["resource"])
             .PerResource();
+        ResourceObjects = factory.CreateGauge("apiserver_resource_objects", "Objects that are stored.", ByResource).PerResource();
         _size = factory.CreateGauge(
             "apiserver_storage_size_bytes",
             "Size of the storage database file physically allocated in bytes.",
@@ -133,6 +134,9 @@ public sealed class StorageMetrics
     internal Counter EventsDispatched { get; }
 
     internal Counter Initializations { get; }
+
+    /// <summary>Upstream's successor of <c>apiserver_storage_objects</c>.</summary>
+    internal Gauge ResourceObjects { get; }
 
     internal Gauge Capacity { get; }
 

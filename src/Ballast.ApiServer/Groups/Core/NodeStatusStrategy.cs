@@ -20,8 +20,6 @@ internal sealed partial class NodeStatusStrategy(NodeStrategy main) : StatusStra
                 quantity.Invalid("must be an integer");
         }
         CheckFeatures(status["declaredFeatures"]);
-        if (status["nodeInfo"]["swap"]["capacity"] is { Number: <= 0 } swap)
-            swap.Invalid("must be greater than zero");
     }
 
     public override void PrepareForUpdate(JsonObject document, JsonObject old)

@@ -29,6 +29,9 @@ internal sealed class NodeStrategy : ResourceStrategy
     {
         CheckSpec(document["spec"]);
         NodeStatusStrategy.CheckStatus(document["status"]);
+        // Only here, as upstream: it must not stop a running node's reports.
+        if (document["status"]["nodeInfo"]["swap"]["capacity"] is { Number: <= 0 } swap)
+            swap.Invalid("must be greater than zero");
     }
 
     protected override void CheckUpdate(Field document, JsonObject old)

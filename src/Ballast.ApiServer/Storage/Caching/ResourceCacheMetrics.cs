@@ -13,6 +13,7 @@ internal sealed class ResourceCacheMetrics(StorageMetrics metrics, GroupResource
     private readonly Gauge.Child _capacity = metrics.Capacity.WithLabels(resource.Group, resource.Resource);
     private readonly Gauge.Child _revision = metrics.CacheRevision.WithLabels(resource.Group, resource.Resource);
     private readonly Gauge.Child _objects = metrics.ObjectsOf(resource);
+    private readonly Gauge.Child _resourceObjects = metrics.ResourceObjects.WithLabels(resource.Group, resource.Resource);
     private readonly Histogram.Child _readWait = metrics.ReadWait.WithLabels(resource.Group, resource.Resource);
 
     public ListMetrics Lists => field ??= metrics.ListsOf(resource, "watchcache");
@@ -21,6 +22,7 @@ internal sealed class ResourceCacheMetrics(StorageMetrics metrics, GroupResource
     {
         _initializations.Inc();
         _objects.Set(objects);
+        _resourceObjects.Set(objects);
     }
 
     public void Applied(int changes, int objects, long version, int capacity)
@@ -28,6 +30,7 @@ internal sealed class ResourceCacheMetrics(StorageMetrics metrics, GroupResource
         _received.Inc(changes);
         _dispatched.Inc(changes);
         _objects.Set(objects);
+        _resourceObjects.Set(objects);
         _revision.Set(version);
         _capacity.Set(capacity);
     }

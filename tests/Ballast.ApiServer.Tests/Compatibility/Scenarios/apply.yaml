@@ -7,6 +7,7 @@ a released item goes although another has changed it:
   - {apply: $deployments/web, by: a, from: deployment, has: {spec: {template: {spec: {containers: [{name: web}]}}}}}
 the server's finalizer stays when the last applied one goes:
   - {apply: $core/persistentvolumeclaims/c, by: a, body: {metadata: {name: c, finalizers: [a.io/a]}, spec: &claim {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1}}}}}
+  # Differs on purpose: upstream removes it, and the claim's protection with it.
   - {apply: $core/persistentvolumeclaims/c, by: a, body: {metadata: {name: c}, spec: *claim}, has: {metadata: {finalizers: [kubernetes.io/pvc-protection]}}}
 a null leaves the entries of others:
   - {post: $core/configmaps, body: {metadata: {name: c, annotations: {a: b}}}}
@@ -32,3 +33,14 @@ a status takes no spec, also if the schema names none:
   - define: {subresources: {status: {}}}
   - {apply: $things/t, by: a, body: {metadata: {name: t}, spec: {size: 1}}}
   - {apply: $things/t/status, by: b, body: {metadata: {name: t}, spec: {size: 2}}, has: {spec: {size: 1}}}
+empty metadata of a custom resource has no manager:
+  - define: {}
+  - {post: $things, body: {metadata: {name: t, labels: {}, annotations: {}, finalizers: [a.io/a]}, spec: {size: 1}}}
+  - {patch: $things/t, body: {metadata: {finalizers: []}}}
+  - {apply: $things/t, by: a, body: {metadata: {name: t, labels: {a: b}, annotations: {a: b}, finalizers: [a.io/b]}}}
+the first apply to an untracked object leaves its status free:
+  - define: {subresources: {status: {}}}
+  - {post: $things, body: {metadata: {name: t}}}
+  - {patch: $things/t/status, body: {status: {size: 1}}}
+  - {apply: $things/t, by: a, body: {metadata: {name: t}, spec: {size: 2}}}
+  - {apply: $things/t/status, by: b, body: {metadata: {name: t}, status: {size: 2}}}

@@ -12,6 +12,7 @@ an update creates objects of some kinds:
   - {put: $core/configmaps/a, body: {metadata: {name: a}}, code: 404}
 neither a patch nor a late update brings an object back:
   - {patch: $core/endpoints/a, body: {metadata: {labels: {a: b}}}, code: 404}
+  # Differs on purpose: upstream creates a Service through its status.
   - {put: $core/services/a/status, body: {metadata: {name: a}}, code: 404}
   - {put: $core/endpoints/a, body: {metadata: {name: a, uid: former, resourceVersion: '1'}}, code: 409}
 the driver of a VolumeAttributesClass is named like a provisioner:

@@ -1,5 +1,6 @@
 discovery lists a definition that was just created:
   - {post: $crds, from: definition}
+  # Differs on purpose: upstream answers 404 for a moment, where we wait.
   - {get: /apis/$NS.example.com/v1, has: {resources: [{name: things}]}}
 nothing is created under a terminating definition:
   - define: {}
@@ -47,6 +48,7 @@ a wrong kind, scope or finalizer is named:
   - {post: $things, body: {metadata: {name: t, finalizers: [bare]}}, says: prefer a domain-qualified finalizer name}
 an int-or-string has one form, except in a restore:
   - {post: $crds, from: definition, code: 422, body: &swapped {metadata: {uid: 0b5e7c1e-3f0a-4c57-9d1c-6f2f4b8a7e11, creationTimestamp: "2026-01-01T00:00:00Z"}, spec: {versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {port: {x-kubernetes-int-or-string: true, anyOf: [{type: string}, {type: integer}]}}}}}]}}}
+  # Differs on purpose: upstream has no restore.
   - {post: "$crds?restore=true", from: definition, body: *swapped}
 a definition waits for a CA bundle, and then keeps it:
   - {post: $crds, from: definition, body: {spec: {conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1], clientConfig: {url: "https://127.0.0.1:$PORT", caBundle: bm9uZQ==}}}}}}

@@ -26,3 +26,5 @@ the host of a probe is not baseline:
   - {post: $core/pods, body: {metadata: {name: p}, spec: {containers: [{name: a, image: a, livenessProbe: {tcpSocket: {host: 192.0.2.1, port: 80}}}]}}, code: 403}
 a version from the future times out:
   - {get: "/apis/storage.k8s.io/v1/storageclasses?resourceVersion=99999999999&resourceVersionMatch=Exact", code: 504, says: Too large resource version}
+objects are counted by group and resource:
+  - {await: /metrics, accept: text/plain, says: 'apiserver_resource_objects{group="",resource="namespaces"}'}

@@ -59,6 +59,7 @@ internal static class Writes
         {} -> status {status: {containerStatuses: [{name: a, user: {linux: {uid: -1, gid: 0}}}]}} => 422 user.linux.uid
         {} -> status {status: {containerStatuses: [{name: a, allocatedResourcesStatus: [name: a.io/b]}]}} => 422 must match one of the container's resource
         {} -> status {status: {containerStatuses: [{name: a, allocatedResourcesStatus: [{name: a.io/b, resources: [{resourceID: a, health: Fine}]}]}]}} => 422 health: Unsupported value
+        {} -> status {status: {containerStatuses: [allocatedResourcesStatus: [resources: [message: '']]]}} => 422 must be non-empty
         {} -> status {metadata: {annotations: {container.apparmor.security.beta.kubernetes.io/a: unconfined}}} => 422 may not add AppArmor annotations
         {} -> resize {spec: {containers: [{name: b, image: a}]}} => 422 may not be renamed or reordered
         {} -> resize {spec: {initContainers: [{name: b, image: a}]}} => 422 may not be added or removed
@@ -107,7 +108,8 @@ internal static class Writes
         {metadata: {name: null}} => 422 name or generateName is required
 
         # nodes spec: {}
-        {} -> status {status: {nodeInfo: {swap: {capacity: 0}}}} => 422 must be greater than zero
+        {status: {nodeInfo: {swap: {capacity: 0}}}} => 422 must be greater than zero
+        {} -> status {status: {nodeInfo: {swap: {capacity: 0}}}} => {status: {nodeInfo: {swap: {capacity: 0}}}}
         {} -> status {status: {capacity: {cpu: -1}}} => 422 must be greater than or equal to 0
         {status: {allocatable: {a.io/b: 500m}}} => 422 must be an integer
         {} -> status {status: {declaredFeatures: [B, A]}} => 422 must be sorted
