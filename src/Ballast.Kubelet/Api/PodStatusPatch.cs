@@ -41,6 +41,9 @@ internal static class PodStatusPatch
             if (!JsonNode.DeepEquals(before[field], after[field]))
                 status[field] = after[field]?.DeepClone();
         }
+        // It is immutable, and admission may have given a mirror pod other resources than its manifest has.
+        if (before["qosClass"] is not null)
+            status.Remove("qosClass");
         // Addresses are merged by default, which would keep those of an earlier sandbox.
         foreach (var field in Addresses.Where(field => before[field] is not null))
             status[field]?.AsArray().Add(new JsonObject { ["$patch"] = "replace" });

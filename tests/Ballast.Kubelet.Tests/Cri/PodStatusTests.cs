@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Api;
 using Ballast.Kubelet.Serving;
 using Ballast.Testing;
 using k8s.Models;
@@ -130,6 +131,59 @@ public sealed class PodStatusTests : KubeletOnFakeCri
         Run(Runtime);
         await CreateWithAsync($"{Plain}\nsubdomain: {new string('s', 60)}\nsetHostnameAsFQDN: true");
         await UntilEventAsync("FailedCreatePodSandBox", "is too long (64 characters is the max, 76 characters requested)");
+    }
+
+    [Fact]
+    public void The_class_that_the_API_has_given_a_pod_is_left_alone() =>
+        Assert.Null(
+            PodStatusPatch.Between(Build.Pod() with { Status = new() { QosClass = "Burstable" } }, new() { QosClass = "BestEffort" })
+        );
+
+    [Fact]
+    public async Task A_pod_is_ready_after_a_postStart_hook_that_outlasts_a_relist()
+    {
+        var relists = 0;
+        Fake.BeforeCall = method => Interlocked.Add(ref relists, method == "ListContainers" && !Fake.Commands.IsEmpty ? 1 : 0);
+        Fake.Exec = () => SpinWait.SpinUntil(() => Volatile.Read(ref relists) > 1, Patience.Seconds(60)) ? 0 : 1;
+        Run(Runtime);
+        await RunPodAsync("pod", "containers: [{name: app, image: image, lifecycle: {postStart: {exec: {command: [hook]}}}}]");
+        Assert.Equal(["hook"], Fake.Commands);
+    }
+
+    [Fact]
+    public async Task A_new_pod_with_resources_of_its_own_is_not_being_resized()
+    {
+        Run(Runtime);
+        var pod = await RunPodAsync("pod", Plain + "\nresources: {requests: {cpu: 1}, limits: {cpu: 2, memory: 1Gi}}");
+        Assert.DoesNotContain(pod.Status.Conditions, c => c.Type is "PodResizeInProgress" or "PodResizePending");
+        await Events.NoneAsync("* Resize*", before: "Normal Started *");
+    }
+
+    [Fact]
+    public async Task A_label_that_the_watch_of_the_node_has_not_brought_yet_admits_a_pod()
+    {
+        Run(Runtime);
+        await RunPodAsync("first", Plain);
+        var node = await Client.Resources<V1Node>().GetAsync(null, "node-1", Cancel);
+        node.Metadata.Labels["disk"] = "ssd";
+        Server.Intercept = (request, _) =>
+            Task.FromResult<HttpResponseMessage?>(
+                request.Method == HttpMethod.Get && request.RequestUri!.Segments[^1] == "node-1"
+                    ? new() { RequestMessage = request, Content = new StringContent(k8s.KubernetesJson.Serialize(node)) }
+                    : null
+            );
+
+        await RunPodAsync("pod", Plain + "\nnodeSelector: {disk: ssd}");
+    }
+
+    [Fact]
+    public async Task A_node_lists_its_handlers_by_name_and_only_the_features_that_upstream_knows()
+    {
+        Fake.Abilities = new() { RuntimeHandlers = { "cab".Select(name => new global::Cri.V1.RuntimeHandler { Name = $"{name}" }) } };
+        await ReconnectAsync();
+        Run(Runtime);
+        await UntilNodeAsync(node => node.RuntimeHandlers is [{ Name: "a" }, { Name: "b" }, { Name: "c" }]);
+        await UntilNodeAsync(node => !node.DeclaredFeatures.Contains("GuaranteedQoSPodCPUResize"));
     }
 
     [Fact]
