@@ -342,6 +342,36 @@ public sealed class KubeSchedulerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_slow_preemption_is_not_repeated_and_its_pod_is_bound_before_the_deletion_is_answered()
+    {
+        var (deletions, answer) = (0, new TaskCompletionSource());
+        _api.Intercept = async (request, cancel) =>
+        {
+            if (request.Method == HttpMethod.Delete && Interlocked.Increment(ref deletions) == 1)
+                await answer.Task.WaitAsync(cancel);
+            return null;
+        };
+        await CreateAsync(Make.Node("a", cpu: "1"));
+        await CreateAsync(Make.Pod("victim", "800m", node: "a"));
+        await CreateAsync(Make.Pod("urgent", "800m", priority: 100));
+        Start();
+        await Eventually.TrueAsync(() => Volatile.Read(ref deletions) == 1, "the preemption");
+
+        // Each pod that ends would bring the preemptor back.
+        foreach (var name in (string[])["q", "r", "s"])
+        {
+            await CreateAsync(Make.Pod(name));
+            await Eventually.TrueAsync(async () => (await PodAsync(name))!.Spec.NodeName == "a", $"{name} is bound");
+            await _client.Resources<V1Pod>().MergePatchAsync("default", name, """{"status": {"phase": "Failed"}}""", _stop.Token, "status");
+        }
+        Assert.Equal(1, deletions);
+
+        await _client.Resources<V1Pod>().DeleteAsync("default", "victim", new() { GracePeriodSeconds = 0 }, _stop.Token);
+        await Eventually.TrueAsync(async () => (await PodAsync("urgent"))!.Spec.NodeName == "a", "the preemptor is bound");
+        answer.SetResult();
+    }
+
+    [Fact]
     public async Task Binds_hundreds_of_pods_evenly()
     {
         for (var i = 0; i < 20; i++)

@@ -49,7 +49,7 @@ internal sealed class UtilizationTarget(int percent, IReadOnlyList<V1Pod> pods, 
         var (used, requested) = (known.Total(v => v.Value), known.Total(v => _requests.Value[v.Key]));
         if (requested == 0)
             throw new MetricException("no metrics returned matched known pods");
-        var utilization = (int)(used * 100 / requested);
+        var utilization = int.CreateSaturating((Int128)used * 100 / requested);
         return new((double)utilization / percent, used / known.Count, utilization);
     }
 

@@ -214,6 +214,24 @@ public sealed class GarbageCollectorTests : IAsyncDisposable
         await MapsAreAsync();
     }
 
+    [Fact]
+    public async Task An_owner_in_the_foreground_goes_if_somebody_else_deletes_its_dependent_first()
+    {
+        await CreateMapAsync("taken", await Sets.CreateAsync(Make.ReplicaSet("owner", 0), Cluster.Cancel));
+        await Sets.DeleteAsync("default", "owner", new() { PropagationPolicy = "Foreground" }, Cluster.Cancel);
+        var tried = 0;
+        _cluster.Server.Intercept = async (request, cancel) =>
+        {
+            if (request.Method == HttpMethod.Delete && Interlocked.Increment(ref tried) == 1)
+                await Maps.DeleteAsync("default", "taken", null, cancel);
+            return null;
+        };
+
+        await _cluster.RunAsync(c => new GarbageCollector(c));
+
+        await _cluster.UntilAsync(async () => tried > 1 && await Sets.FindAsync("default", "owner", Cluster.Cancel) is null, "its end");
+    }
+
     [Theory]
     [InlineData("Background")]
     [InlineData("Foreground")]

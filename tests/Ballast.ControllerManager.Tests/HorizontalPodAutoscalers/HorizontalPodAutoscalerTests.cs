@@ -32,6 +32,7 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
     private volatile string _cpu = "500m";
     private volatile string? _external = "30";
     private volatile bool _hasSidecar;
+    private volatile string? _unmeasured;
     private volatile string _customVersion = "v1beta2";
     private volatile Action _meanwhile = () => { };
 
@@ -339,6 +340,23 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_container_without_metrics_counts_as_idle_and_memory_is_shown_in_binary_units()
+    {
+        (_hasSidecar, _unmeasured) = (true, "web-1/app");
+        var target = new V2MetricTarget { Type = "AverageValue", AverageValue = new("1000Ki") };
+        var source = new V2ContainerResourceMetricSource
+        {
+            Name = "memory",
+            Container = "app",
+            Target = target,
+        };
+
+        var status = await SyncOnceAsync(By(new() { Type = "ContainerResource", ContainerResource = source }));
+
+        Assert.Equal((3, "3000Ki"), (_replicas, $"{status.CurrentMetrics[0].ContainerResource.Current.AverageValue}"));
+    }
+
+    [Fact]
     public async Task A_second_autoscaler_of_the_same_pods_scales_nothing()
     {
         await SyncOnceAsync(Cpu(target: 50));
@@ -404,11 +422,9 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
                             metadata = new { name = p.Metadata.Name },
                             timestamp = _time.GetUtcNow().UtcDateTime,
                             window = "30s",
-                            containers = p.Spec.Containers.Select(c => new
-                            {
-                                name = c.Name,
-                                usage = new { cpu = c.Name == "app" ? _cpu : "1" },
-                            }),
+                            containers = p
+                                .Spec.Containers.Where(c => $"{p.Metadata.Name}/{c.Name}" != _unmeasured)
+                                .Select(c => new { name = c.Name, usage = new { cpu = c.Name == "app" ? _cpu : "1", memory = "3072000" } }),
                         }),
                     }
                 );

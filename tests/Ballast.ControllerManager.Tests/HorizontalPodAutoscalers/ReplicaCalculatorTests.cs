@@ -12,6 +12,7 @@ public sealed class ReplicaCalculatorTests
     [InlineData(3, new long[] { 300, 300, 330 }, 30, 3, 31)] // within the tolerance
     [InlineData(5, new long[] { 100, 100, 100, 100, 100 }, 50, 1, 10)]
     [InlineData(3, new long[] { 1000, 1000, 1000 }, 100, 3, 100)]
+    [InlineData(1, new long[] { 30_000_000_000 }, 1, int.MaxValue, int.MaxValue)]
     public void Replicas_follow_the_utilization(int current, long[] used, int target, int replicas, int utilization)
     {
         var pods = Pods(used.Length);
@@ -72,6 +73,7 @@ public sealed class ReplicaCalculatorTests
     [InlineData(2, 10_900, 10_000, 2)]
     [InlineData(0, 15_000, 10_000, 2)]
     [InlineData(0, 0, 10_000, 0)]
+    [InlineData(2, long.MaxValue, 1, int.MaxValue)]
     public void A_value_of_something_else_scales_the_ready_pods(int current, long value, long target, int replicas) =>
         Assert.Equal(replicas, Calculator(current).ForValue(value, target, Pods(2)).Replicas);
 
@@ -79,6 +81,7 @@ public sealed class ReplicaCalculatorTests
     [InlineData(3, 350_000, 100_000, 4, 116_667)]
     [InlineData(3, 320_000, 100_000, 3, 106_667)]
     [InlineData(3, 1_000, 100_000, 1, 334)]
+    [InlineData(1, long.MaxValue, 1, int.MaxValue, long.MaxValue)]
     public void A_share_of_something_else_is_divided_by_what_runs(int running, long value, long target, int replicas, long each)
     {
         var proposal = Calculator(running).ForShare(value, target, running);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.ControllerManager.Tests.Jobs;
 
+[Collection(nameof(Idle))]
 public sealed class JobTests : IAsyncDisposable
 {
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
@@ -373,6 +374,24 @@ public sealed class JobTests : IAsyncDisposable
         await StatusAsync(s => s is { Active: 1, Ready: 1 });
         Assert.Null((await _cluster.GetAsync<V1Job>("theirs")).Status);
         Assert.Equal(["sum"], (await PodsAsync()).Select(p => p.Metadata.Labels["app"]));
+    }
+
+    [Fact]
+    public async Task A_job_that_has_succeeded_gets_no_pod_while_its_watch_lags()
+    {
+        await StartAsync(Make.Job("sum"));
+        await StatusAsync(status => status.Ready == 1);
+        await Idle.WaitAsync();
+        var release = _cluster.Server.HoldWatches("jobs");
+
+        await EndAllAsync("Succeeded");
+        await Idle.WaitAsync();
+        await _cluster.Client.Resources<V1Pod>().DeleteAsync("default", (await PodsAsync())[0].Name(), null, Cluster.Cancel);
+        await Idle.WaitAsync();
+        release();
+
+        await StatusAsync(status => status.CompletionTime is not null);
+        await _cluster.Events.SingleAsync("Normal SuccessfulCreate *");
     }
 
     [Fact]

@@ -1,6 +1,8 @@
+using Ballast.Client.Events;
 using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.TaintEviction;
 using k8s.Models;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.ControllerManager.Tests.Nodes;
@@ -228,6 +230,44 @@ public sealed class NodeLifecycleTests : IAsyncDisposable
         await Idle.WaitAsync();
         await PassAsync(TimeSpan.FromSeconds(20));
         Assert.False(marked);
+    }
+
+    [Fact]
+    public async Task A_node_is_tainted_in_the_round_that_finds_it_silent()
+    {
+        await AddNodeAsync("node-1");
+        await AddNodeAsync("node-2");
+        await _cluster.RunAsync(c => new NodeLifecycleController(c));
+        await PassAsync(TimeSpan.FromSeconds(20));
+        _alive.Remove("node-1");
+
+        await _cluster.UntilAsync(
+            async () =>
+            {
+                await PassAsync(TimeSpan.FromSeconds(5));
+                return !(await NodeAsync("node-1")).IsReady;
+            },
+            "its silence"
+        );
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await _cluster.UntilAsync(
+            async () => (await NodeAsync("node-1")).Spec.Taints?.Any(t => t.Effect == "NoExecute") == true,
+            "the taint"
+        );
+    }
+
+    [Fact]
+    public async Task An_event_names_the_version_of_a_node_that_came_in_a_list()
+    {
+        await AddNodeAsync("new");
+        await using var events = new EventRecorder(_cluster.Client, "node-controller", "", TimeProvider.System, NullLogger.Instance);
+        await _cluster.RunAsync(c => new NodeLifecycleController(c with { Events = events }));
+        await PassAsync(TimeSpan.FromSeconds(10));
+        await _cluster.UntilAsync(
+            async () => await _cluster.ListAsync<Corev1Event>() is [{ InvolvedObject.ApiVersion: "v1" }],
+            "the event"
+        );
     }
 
     [Fact]

@@ -21,6 +21,7 @@ public sealed class ResourceClaimTests : IAsyncDisposable
         Assert.StartsWith("trainer-device-", claim.Metadata.Name, StringComparison.Ordinal);
         var owner = Assert.Single(claim.Metadata.OwnerReferences);
         Assert.Equal(("Pod", pod.Metadata.Uid, true), (owner.Kind, owner.Uid, owner.Controller));
+        Assert.Null(owner.BlockOwnerDeletion);
         Assert.Equal("device", claim.Metadata.Annotations["resource.kubernetes.io/pod-claim-name"]);
         Assert.Equal("ml", claim.Metadata.Labels["team"]);
         Assert.Equal("gpu.example.com", claim.Spec.Devices.Requests.Single().Exactly.DeviceClassName);

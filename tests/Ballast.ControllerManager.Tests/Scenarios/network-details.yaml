@@ -143,3 +143,13 @@ A Service finds the named port of a sidecar:
         initContainers: [{name: side, image: app, restartPolicy: Always, ports: [{name: side, containerPort: 81}]}]
   - patch pods/web/status: {status: {podIP: 10.1.0.5}}
   outcome: [until endpoints/web: {subsets: [ports: [port: 81]]}]
+
+A headless Service without ports keeps its slice:
+  once: true
+  controllers: [endpointslice]
+  given: [*node, create pods/web: *pod, create services/web: {spec: {selector: {app: web}, clusterIP: None, ports: []}}]
+  steps:
+  - until endpointslices as SLICE: [endpoints: [{}]]
+  - patch services/web: {metadata: {annotations: {wake: up}}}
+  - patch pods/web/status: {status: {conditions: [{type: Ready, status: "False"}]}}
+  outcome: [until endpointslices: [{metadata: {uid: $SLICE}, endpoints: [conditions: {ready: false}]}]]

@@ -124,6 +124,8 @@ Pods that need a volume labelled differently are warned:
   given:
   - *disk
   - create csidrivers/d: {spec: {seLinuxMount: true}}
+  # If it counted, it would be named in place of the next.
+  - create pods/done: {spec: {<<: *user, securityContext: {seLinuxOptions: {level: "s0:c1"}}}, status: {phase: Succeeded}}
   - create pods/one: {spec: {<<: *user, securityContext: {seLinuxOptions: {level: "s0:c1"}}}}
   - create pods/two: {spec: {<<: *user, securityContext: {seLinuxOptions: {level: "s0:c2"}}}}
   - create pods/old: {spec: {<<: *user, securityContext: {seLinuxChangePolicy: Recursive}}}
@@ -238,3 +240,21 @@ An attachment goes when its driver needs none any more:
   - create csidrivers/d: {spec: {attachRequired: false}}
   outcome: [until volumeattachments: []]
   onlyHere: upstream notices the driver only at its next periodic sync
+
+The claim for an extended resource goes when its pod has finished:
+  onlyHere: its objects lack what the scheduler would have written
+  controllers: [resourceclaim-controller]
+  given:
+  - create pods/trainer as POD: {spec: {nodeName: a}, status: {extendedResourceClaimStatus: {resourceClaimName: gpu}}}
+  - create resourceclaims/gpu:
+      metadata:
+        annotations: {resource.kubernetes.io/extended-resource-claim: "true"}
+        finalizers: [resource.kubernetes.io/delete-protection]
+        ownerReferences: [{apiVersion: v1, kind: Pod, name: trainer, uid: $POD, controller: true}]
+      spec: {}
+      status: {allocation: {}, reservedFor: [{resource: pods, name: trainer, uid: $POD}]}
+  - create resourceclaims/stale: {spec: {}, status: {allocation: {}, reservedFor: [{resource: pods, name: gone, uid: gone}]}}
+  steps:
+  - until resourceclaims/stale: {status: {reservedFor: []}} # by now the other has had its first look too
+  - patch pods/trainer/status: {status: {phase: Succeeded}}
+  outcome: [until resourceclaims: [metadata: {name: stale}]]

@@ -194,3 +194,42 @@ A Job that has run is suspended and resumed:
   - until jobs/work: {status: {conditions: [{type: Suspended, status: "True"}]}}
   - patch jobs/work: {spec: {suspend: false}}
   outcome: [until jobs/work: {status: {ready: 1, conditions: [{type: Suspended, status: "False"}]}}]
+
+A Job that is made anew under its name does not wait for the failures of the old one:
+  once: true
+  tick: 1ms # so that no pause ends
+  controllers: [job]
+  given: [create pods/failed: {<<: *template, metadata: {labels: {app: web}, finalizers: [batch.kubernetes.io/job-tracking]}}]
+  steps:
+  - create jobs/work: {spec: *workload}
+  - until jobs/work: {status: {active: 1}}
+  - patch pods/failed/status: {status: {phase: Failed, containerStatuses: [state: {terminated: {finishedAt: "2100-01-01T00:00:00Z"}}]}}
+  - until jobs/work: {status: {failed: 1, active: 0}}
+  - delete jobs/work: {propagationPolicy: Background}
+  - create jobs/work: {spec: *workload}
+  outcome: [until jobs/work: {status: {failed: 0, active: 1}}]
+
+A DaemonSet adopts the orphan of a node:
+  once: true
+  controllers: [daemonset]
+  given:
+  - create nodes/a: {spec: {}}
+  - create pods/orphan: {<<: *template, spec: {nodeName: a}}
+  - create daemonsets/agent as SET: {spec: {<<: *workload, updateStrategy: {type: OnDelete}}}
+  outcome: [until pods: [metadata: {name: orphan, ownerReferences: [uid: $SET]}]]
+
+Each pod is available at its own time, not a whole minReadySeconds after the last sync:
+  once: true
+  tick: 100ms
+  controllers: [replicaset, statefulset]
+  steps:
+  - create replicasets/web: {spec: {<<: *workload, replicas: 1, minReadySeconds: 86400}}
+  - until pods: [{}]
+  - patch pods[app=web]/status: &soon
+      status: {phase: Running, conditions: [{type: Ready, status: "True", lastTransitionTime: "2099-12-30T23:55:15Z"}]}
+  - create statefulsets/db: {spec: {<<: *workload, replicas: 2, minReadySeconds: 86400, podManagementPolicy: Parallel}}
+  - until pods: [{}, {}, {}]
+  - patch pods/db-0/status: *soon
+  - patch pods/db-1/status:
+      status: {phase: Running, conditions: [{type: Ready, status: "True", lastTransitionTime: "2099-12-30T23:55:20Z"}]}
+  outcome: [until replicasets/web: {status: {availableReplicas: 1}}, until statefulsets/db: {status: {availableReplicas: 2}}]

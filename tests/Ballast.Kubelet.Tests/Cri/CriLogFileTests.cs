@@ -78,6 +78,7 @@ public sealed class CriLogFileTests : IDisposable
         foreach (var text in new[] { "one", "two", "three", "four" })
         {
             await File.WriteAllTextAsync(Log.Path, text, Cancel);
+            File.SetUnixFileMode(Log.Path, (UnixFileMode)0b110_100_000);
             await rotation.CheckAsync(
                 [("broken", new(Log.Path + "-other")), ("id", Log)],
                 (id, _) => id == "broken" ? throw new IOException("broken") : Task.CompletedTask,
@@ -87,6 +88,7 @@ public sealed class CriLogFileTests : IDisposable
         }
 
         Assert.Equal(["000001.gz", "000002.gz", "000003"], Log.Rotated.Select(file => file.Split('-')[^1]));
+        Assert.Equal((UnixFileMode)0b110_100_000, File.GetUnixFileMode(Log.Rotated[0]));
         using var oldest = new StreamReader(new GZipStream(File.OpenRead(Log.Rotated[0]), CompressionMode.Decompress));
         Assert.Equal("two", await oldest.ReadToEndAsync(Cancel));
     }

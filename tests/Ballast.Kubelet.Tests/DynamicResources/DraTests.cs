@@ -54,10 +54,16 @@ public sealed class DraTests : KubeletOnFakeCri
         );
         var claim = listed.PodResources.Containers.Single().DynamicResources.Single();
         Assert.Equal(("gpus", Driver, "one"), (claim.ClaimName, claim.ClaimResources[0].DriverName, claim.ClaimResources[0].DeviceName));
+        Assert.Equal("share", claim.ClaimResources[0].ShareId);
 
         Fake.End(await RunningAsync("part"), 0, "Completed");
         await Until("default", "part", p => p!.Status.Phase == "Succeeded", "its end");
         Assert.Equal(["prepare"], _calls);
+        var active = await new Lister.PodResourcesLister.PodResourcesListerClient(connection.Channel).ListAsync(
+            new(),
+            cancellationToken: Cancel
+        );
+        Assert.Equal("all", active.PodResources.Single().Name);
 
         // The last pod is deleted while the kubelet is down.
         await StopAsync();
@@ -179,12 +185,42 @@ public sealed class DraTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task A_second_claim_is_prepared_although_the_first_is_already()
+    {
+        var first = await PodAsync("first");
+        await ClaimAsync(first);
+        await StartAsync();
+        await RunningAsync("first");
+        var second = await CreatePodAsync(
+            "second",
+            """
+            resourceClaims: [{name: shared, resourceClaimName: gpus}, {name: own, resourceClaimName: more}]
+            containers: [{name: app, image: image, resources: {claims: [{name: shared, request: one}, {name: own, request: two}]}}]
+            """
+        );
+        await ReserveAsync(first, second);
+        var status = (await Claims.GetAsync("default", "gpus", Cancel)).Status;
+        await Claims.CreateAsync(
+            new()
+            {
+                Metadata = new() { Name = "more", NamespaceProperty = "default" },
+            },
+            Cancel
+        );
+        await Claims.MergePatchAsync("default", "more", new { status }, Cancel, "status");
+
+        await Pods.MergePatchAsync("default", "second", """{"metadata": {"labels": {"try": "now"}}}""", Cancel);
+
+        Assert.Equal(["gpu=one", "gpu=two"], await DevicesAsync("second"));
+    }
+
+    [Fact]
     public async Task The_checkpoint_is_upstreams()
     {
         const string Data = """
             {"kind":"DRACheckpoint","apiVersion":"checkpoint.dra.kubelet.k8s.io/v1","ClaimInfoStateList":[{"ClaimUID":"c","ClaimName":"gpus",
             "Namespace":"default","PodUIDs":{"p":{}},"DriverState":{"a":{"Devices":null},"b":{"Devices":[
-            {"PoolName":"pool","DeviceName":"one","ShareID":null,"RequestNames":null,"CDIDeviceIDs":["gpu=one"]}]}}}]}
+            {"PoolName":"pool","DeviceName":"one","ShareID":"share","RequestNames":null,"CDIDeviceIDs":["gpu=one"]}]}}}]}
             """;
         CheckpointFile.Write(Folder["dra_manager_state"], new { Data, Checksum = 1 });
         var checkpoint = new DraCheckpoint(Folder.Path);
@@ -281,6 +317,7 @@ public sealed class DraTests : KubeletOnFakeCri
             new()
             {
                 DeviceName = name,
+                ShareId = "share",
                 RequestNames = { name },
                 CdiDeviceIds = { "gpu=" + name },
             };

@@ -105,6 +105,15 @@ public sealed class CredentialProviderTests : IDisposable
     }
 
     [Fact]
+    public async Task A_service_account_that_is_made_anew_does_not_get_the_answer_of_the_old_one()
+    {
+        var provider = Provider("Global", further: Token);
+        await AskAsync(provider, "a.example.test/app", PodOf("one", "reader"));
+        await AskAsync(provider, "a.example.test/app", PodOf("one", "reader", uid: "new"));
+        Assert.Equal(2, Requests.Length);
+    }
+
+    [Fact]
     public void All_mistakes_of_a_file_are_named_at_once()
     {
         File.WriteAllText(
@@ -135,7 +144,7 @@ public sealed class CredentialProviderTests : IDisposable
         );
     }
 
-    private V1Pod PodOf(string account, string? role)
+    private V1Pod PodOf(string account, string? role, string uid = "uid")
     {
         var pod = _cluster.Pod();
         pod.Spec.ServiceAccountName = account;
@@ -145,7 +154,7 @@ public sealed class CredentialProviderTests : IDisposable
             .Returns(
                 new V1ServiceAccount
                 {
-                    Metadata = new() { Uid = "uid", Annotations = annotations },
+                    Metadata = new() { Uid = uid, Annotations = annotations },
                 }
             );
         _cluster

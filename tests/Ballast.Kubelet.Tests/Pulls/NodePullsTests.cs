@@ -114,6 +114,17 @@ public sealed class NodePullsTests : KubeletOnFakeCri
     }
 
     [Theory]
+    [InlineData("alpine", "alpine", true)]
+    [InlineData("alpine", "alpine:3", true)]
+    [InlineData("team/*", "team/app:1", true)]
+    [InlineData("alpine", "example.test/alpine", false)]
+    public async Task The_allowlist_may_name_an_image_as_briefly_as_its_pod_does(string allowed, string image, bool mayUse)
+    {
+        var pulls = Pulls(new() { Verification = VerificationPolicy.NeverVerifyAllowlistedImages, Allowlist = [allowed] });
+        Assert.Equal(mayUse, await pulls.MayUseAsync(_images, _cluster.Objects, _cluster.Pod(), image, App, Cancel));
+    }
+
+    [Theory]
     [InlineData("imagePullCredentialsVerificationPolicy: Never", "use NeverVerifyPreloadedImages or")]
     [InlineData("preloadedImagesVerificationAllowlist: [app]", "needs imagePullCredentialsVerificationPolicy")]
     [InlineData("preloadedImagesVerificationAllowlist: ['app:1']", "\"app:1\" is neither")]

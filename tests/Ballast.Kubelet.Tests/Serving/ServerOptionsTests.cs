@@ -3,6 +3,9 @@ using System.Net.Http.Json;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Ballast.ComponentBase.Waiting;
 using Ballast.Kubelet.Tests.Api;
 using Ballast.Testing;
 
@@ -82,6 +85,39 @@ public sealed class ServerOptionsTests : WholeKubelet
 
         Assert.Equal(requiresTls13 ? null : Chosen, await ShakeHandsAsync(port, SslProtocols.Tls12));
         Assert.NotNull(await ShakeHandsAsync(port, SslProtocols.Tls13));
+    }
+
+    [Fact]
+    public async Task A_changed_certificate_is_served_to_a_client_that_names_no_host()
+    {
+        var (port, clock) = (TestPort.Reserve(), new MovableClock());
+        Time = clock;
+        Write("CN=old");
+        Run(change: o => o with { Port = port, CertificateFile = Folder["tls.crt"], KeyFile = Folder["tls.key"] });
+        await UntilListeningAsync(port);
+        Assert.Equal("CN=old", await ServedAsync());
+
+        Write("CN=new");
+
+        await clock.SkipAsync(TimeSpan.FromSeconds(10), Eventually.TrueAsync(async () => await ServedAsync() == "CN=new", "the new one"));
+
+        void Write(string subject)
+        {
+            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            var now = DateTimeOffset.UtcNow;
+            using var made = new CertificateRequest(subject, key, HashAlgorithmName.SHA256).CreateSelfSigned(now, now.AddDays(1));
+            File.WriteAllText(Folder["tls.key"], key.ExportPkcs8PrivateKeyPem());
+            File.WriteAllText(Folder["tls.crt"], made.ExportCertificatePem());
+        }
+
+        async Task<string> ServedAsync()
+        {
+            using var tcp = new TcpClient();
+            await tcp.ConnectAsync(IPAddress.Loopback, port, Cancel);
+            await using var tls = new SslStream(tcp.GetStream(), false, (_, certificate, _, _) => certificate is not null);
+            await tls.AuthenticateAsClientAsync(new() { TargetHost = "" }, Cancel);
+            return tls.RemoteCertificate!.Subject;
+        }
     }
 
     [Fact]

@@ -46,6 +46,20 @@ public sealed class SwapTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task Nothing_is_served_that_is_not_measured_or_not_in_effect()
+    {
+        var port = TestPort.Reserve();
+        using var client = new KubeletClient(Folder["ca.crt"]);
+        Fake.LayerBytes = _ => 0;
+        Run(Runtime, o => o with { Port = port, ClientCAFile = Folder["ca.crt"], InEffect = () => new() { ["cgroupDriver"] = "systemd" } });
+        await RunPodAsync("pod", Spec);
+
+        Assert.DoesNotMatch("container_pressure|cpu_load|tasks_state", await client.GetAsync(port, "/metrics/cadvisor"));
+        Assert.DoesNotMatch("\"psi\"", await client.GetAsync(port, "/stats/summary"));
+        Assert.Matches("\"cgroupDriver\":\"cgroupfs\"", await client.GetAsync(port, "/configz"));
+    }
+
+    [Fact]
     public async Task Its_limit_follows_a_resize()
     {
         const string Larger = """{"spec": {"containers": [{"name": "app", "resources": {"requests": {"memory": "500"}}}]}}""";

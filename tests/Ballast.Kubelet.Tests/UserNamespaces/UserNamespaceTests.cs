@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Tests.Cri;
@@ -58,6 +59,15 @@ public sealed class UserNamespaceTests : KubeletOnFakeCri
     }
 
     [Fact]
+    public async Task A_pod_gets_as_many_ids_as_are_configured()
+    {
+        await StartAsync(o => o with { Containers = o.Containers with { IdsPerPod = 131072 } });
+        await RunPodAsync("pod", Spec);
+        var ids = Fake.LastSandbox!.Config.Linux.SecurityContext.NamespaceOptions.UsernsOptions.Uids.Single();
+        Assert.Equal((131072u, 0u), (ids.Length, ids.HostId % 131072));
+    }
+
+    [Fact]
     public void The_ids_are_the_kubelets_subordinate_ones_and_return_when_their_pod_has_ended()
     {
         var statuses = new PodStatuses();
@@ -81,11 +91,11 @@ public sealed class UserNamespaceTests : KubeletOnFakeCri
         }
     }
 
-    private async Task StartAsync()
+    private async Task StartAsync(Func<KubeletOptions, KubeletOptions>? change = null)
     {
         Wire.RuntimeHandler[] handlers = [new() { Features = new() { UserNamespaces = true } }, new() { Name = "old" }];
         Fake.Abilities = new() { RuntimeHandlers = { handlers } };
         await ReconnectAsync();
-        Run(Runtime);
+        Run(Runtime, change);
     }
 }

@@ -27,6 +27,8 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
     private CriRuntime _runtime = null!;
     private IAsyncDisposable _driver = null!;
     private volatile bool _isStuck;
+    private volatile bool _canExpand = true;
+    private volatile string? _failing;
     private volatile StatusCode _expansion;
 
     async ValueTask IAsyncLifetime.InitializeAsync()
@@ -165,15 +167,34 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
     [Theory]
     [InlineData("ReadWriteMany", 1)]
     [InlineData("ReadWriteOnce", 0)]
-    public async Task A_shared_volume_that_another_node_has_expanded_is_expanded_here_once(string mode, int expansions)
+    [InlineData("ReadWriteMany", 0, false)]
+    [InlineData("ReadWriteMany", 0, true, "volume.kubernetes.io/node-expansion-not-required")]
+    public async Task A_shared_volume_that_another_node_has_expanded_is_expanded_here_once(
+        string mode,
+        int expansions,
+        bool canExpand = true,
+        string annotation = "other"
+    )
     {
+        _canExpand = canExpand; // From the next registration on.
+
         await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
         await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
         var claims = Client.Resources<V1PersistentVolumeClaim>();
-        await claims.MergePatchAsync("default", "data", new { spec = new { accessModes = new[] { mode } } }, Cancel);
+        await claims.MergePatchAsync(
+            "default",
+            "data",
+            new
+            {
+                metadata = new { annotations = new Dictionary<string, string> { [annotation] = "true" } },
+                spec = new { accessModes = new[] { mode } },
+            },
+            Cancel
+        );
         await PodAsync("a", Claim);
         await Until("default", "a", IsReady, "the pod");
         Assert.Empty(Calls("NodeExpandVolume"));
+        await ExpectedEvents.In(Client).NoneAsync("Warning VolumeResizeFailed *", before: "Normal Started *");
 
         await StopAsync();
         await StatusAsync<V1PersistentVolumeClaim>("default", "data", """{"capacity":{"storage":"2Gi"}}""");
@@ -381,6 +402,60 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         static DateTime? Evicted(V1Pod pod) => pod.Status.Conditions.Single(c => c.Type == "DisruptionTarget").LastTransitionTime;
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_volume_in_use_keeps_its_files_and_its_record_when_publishing_it_again_fails(bool restarts)
+    {
+        await RunWithVolumeAsync("requiresRepublish: true");
+        var data = Directory.CreateDirectory(Path.Combine(Published.TargetPath, "data")).FullName;
+
+        _failing = "NodePublishVolume";
+        if (restarts)
+        {
+            await StopAsync();
+            Run(_runtime);
+        }
+        await Pods.MergePatchAsync("default", "a", """{"metadata": {"labels": {"try": "now"}}}""", Cancel);
+
+        await RefusedAsync("out of order");
+        Assert.True(Directory.Exists(data));
+        Assert.True(File.Exists(Path.Combine(Published.TargetPath, "../vol_data.json")));
+        Assert.Empty(Calls("NodeUnpublishVolume"));
+    }
+
+    [Fact]
+    public async Task The_next_kubelet_keeps_the_volume_of_a_claim_that_is_being_deleted()
+    {
+        await RunWithVolumeAsync();
+        await StopAsync();
+        var claims = Client.Resources<V1PersistentVolumeClaim>();
+        await claims.MergePatchAsync("default", "data", """{"metadata": {"finalizers": ["kubernetes.io/pvc-protection"]}}""", Cancel);
+        await claims.DeleteAsync("default", "data", null, Cancel);
+        _cri.End(_cri.Containers.Keys.Single(), 1, "Error");
+
+        Run(_runtime);
+
+        await Until("default", "a", p => p!.Status.ContainerStatuses is [{ Ready: true, RestartCount: 1 }], "its restart");
+        Assert.Empty(Calls("NodeUnpublishVolume"));
+    }
+
+    [Theory]
+    [InlineData("NodeStageVolume")]
+    [InlineData("NodePublishVolume")]
+    public async Task A_volume_whose_setup_broke_off_is_unstaged_when_its_pod_goes(string method)
+    {
+        _failing = method;
+        await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
+        await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
+        await PodAsync("a", Claim);
+        await RefusedAsync("out of order");
+
+        await Pods.DeleteAsync("default", "a", new() { GracePeriodSeconds = 0 }, Cancel);
+
+        await Eventually.TrueAsync(() => Calls("NodeUnstageVolume").Count > 0, "its release");
+    }
+
     [Fact]
     [Trait("Category", "Long")]
     public async Task No_second_pod_is_evicted_while_the_first_still_has_its_volumes()
@@ -428,7 +503,12 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
             },
             "NodeGetCapabilities" => new Wire.NodeGetCapabilitiesResponse
             {
-                Capabilities = { capabilities.Select(c => new Wire.NodeServiceCapability { Rpc = new() { Type = c } }) },
+                Capabilities =
+                {
+                    capabilities
+                        .Where(c => _canExpand || c != Wire.Capability.ExpandVolume)
+                        .Select(c => new Wire.NodeServiceCapability { Rpc = new() { Type = c } }),
+                },
             },
             "NodeGetVolumeStats" => new Wire.NodeGetVolumeStatsResponse
             {
@@ -445,6 +525,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
             },
             "NodeUnpublishVolume" when _isStuck => throw new RpcException(new(StatusCode.Internal, "target is busy")),
             "NodeExpandVolume" when _expansion != StatusCode.OK => throw new RpcException(new(_expansion, "no room")),
+            _ when method == _failing => throw new RpcException(new(StatusCode.Internal, "out of order")),
             _ => new Wire.Nothing(),
         };
     }
@@ -496,5 +577,13 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         var item = KubernetesYaml.Deserialize<T>(yaml);
         change?.Invoke(item);
         return Client.Resources<T>().CreateAsync(item, Cancel);
+    }
+
+    private async Task RunWithVolumeAsync(string settings = "")
+    {
+        await CreateAsync<V1CSIDriver>($$"""{metadata: {name: disks}, spec: {attachRequired: false, {{settings}} } }""");
+        await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
+        await PodAsync("a", Claim);
+        await Until("default", "a", IsReady, "the pod");
     }
 }

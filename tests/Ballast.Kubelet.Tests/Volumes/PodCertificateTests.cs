@@ -72,6 +72,7 @@ public sealed class PodCertificateTests : KubeletOnFakeCri
                 request.OwnerReferences().Single().Uid
             )
         );
+        Assert.Equal("v1", request.OwnerReferences()[0].ApiVersion);
         Assert.Empty(Fake.Sandboxes);
 
         await AnswerAsync(request, "Issued", 1, refreshAt: DateTime.UtcNow.AddMinutes(-1));

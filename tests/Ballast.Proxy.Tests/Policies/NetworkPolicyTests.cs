@@ -23,6 +23,7 @@ public sealed class NetworkPolicyTests(Lab lab) : LabTest(lab)
         {
             { "", "" },
             { "{}", All },
+            { "{ports: [{port: side}]}", "a:9090 c:9090" },
             { "{PEERS: [{podSelector: {}}]}", "a:8080 a:9090" },
             { "{PEERS: [{namespaceSelector: {matchLabels: {team: other}}}], ports: [{port: http}]}", "c:8080" },
             {
@@ -131,7 +132,8 @@ public sealed class NetworkPolicyTests(Lab lab) : LabTest(lab)
         Api.PutAsync<V1Pod>(
             name,
             $$"""
-            spec: {nodeName: node-{{Pods[name].Node}}, containers: [{name: main, ports: [{name: http, containerPort: 8080}]}]},
+            spec: {nodeName: node-{{Pods[name].Node}}, containers: [{name: main, ports: [{name: http, containerPort: 8080}]}],
+              initContainers: [{name: sidecar, restartPolicy: Always, ports: [{name: side, containerPort: 9090}]}]},
             status: {podIPs: [{ip: {{Address(name, 4)}}}, {ip: '{{Address(name, 6).Trim('[', ']')}}'}]}
             """,
             name == "c" ? "other" : "default",

@@ -206,6 +206,41 @@ public sealed class ServiceTrafficTests(Lab lab) : LabTest(lab)
     }
 
     [Fact]
+    public async Task Pods_reach_a_local_load_balancer_from_a_node_without_its_endpoints()
+    {
+        await ServiceAsync(
+            "local",
+            13,
+            C,
+            "externalTrafficPolicy: Local, externalIPs: [203.0.113.113]",
+            "loadBalancer: {ingress: [{ip: 203.0.113.13}]}"
+        );
+        await Lab["a"].GetsAsync("203.0.113.13:80", "c");
+        await Lab["a"].GetsAsync("203.0.113.113:80", "c");
+    }
+
+    [Fact]
+    public async Task What_another_table_translates_is_not_refused_for_a_Service_without_endpoints()
+    {
+        await ServiceAsync("empty", 14, "");
+        await Lab["a"].GetsAsync("10.96.0.14:80", Refused);
+        await Lab["node-1"]
+            .RunAsync(
+                "nft",
+                "table ip mesh { chain c { type nat hook prerouting priority -100; "
+                    + "ip daddr 10.96.0.14 tcp dport 80 dnat 10.244.2.2:8080; }; }"
+            );
+        try
+        {
+            await Lab["a"].GetsAsync("10.96.0.14:80", "c");
+        }
+        finally
+        {
+            await Lab["node-1"].RunAsync("nft", "delete table ip mesh");
+        }
+    }
+
+    [Fact]
     public async Task Rules_outlive_the_proxy_and_a_start_without_the_API()
     {
         await ServiceAsync("lasting", 10, C);

@@ -164,6 +164,29 @@ public sealed class SchedulingQueueTests : IDisposable
     }
 
     [Fact]
+    public async Task A_pod_that_takes_the_name_of_one_in_its_attempt_is_another_pod()
+    {
+        _queue.Add(Make.Pod("p").Info());
+        var old = await _queue.PopAsync(TestContext.Current.CancellationToken);
+        _queue.Delete(old.Info.Uid);
+        _queue.Add(Make.Pod("p", with: p => p.Metadata.Uid = "new").Info());
+        _queue.AddUnschedulable(old);
+        Assert.Equal((1, 0, 0, 0), _queue.Pending);
+    }
+
+    [Fact]
+    public async Task A_refused_pod_that_meets_a_gate_counts_only_as_gated()
+    {
+        await FailAsync(Make.Pod("p", "2"));
+        _queue.Update(Make.Pod("p", "1", with: p => p.Spec.SchedulingGates = [new() { Name = "a" }]).Info());
+        Advance(TimeSpan.FromSeconds(3));
+        Assert.Equal((0, 0, 0, 1), _queue.Pending);
+        _queue.Delete("uid-p");
+        Assert.Equal((0, 0, 0, 0), _queue.Pending);
+        Assert.Empty(_queue.Unschedulable);
+    }
+
+    [Fact]
     public async Task A_change_during_the_attempt_is_what_the_next_attempt_sees()
     {
         _queue.Add(Make.Pod("p", "3").Info());

@@ -24,7 +24,7 @@ An extended resource is served by one claim, whose devices init containers borro
           - {containerName: init, requestName: container-1-request-0}
           - {containerName: init, requestName: container-0-request-1}
   - until resourceclaims:
-    - metadata: {ownerReferences: [{uid: $POD}]}
+    - metadata: {ownerReferences: [{uid: $POD, blockOwnerDeletion: null}]}
       spec: {devices: {requests: [{exactly: {count: 1}}, {exactly: {count: 2, deviceClassName: gpu}}]}}
       status: {reservedFor: [{uid: $POD}], allocation: {devices: {results: [{device: "0"}, {device: "1"}, {device: "2"}]}}}
   - create pods/late: {spec: {containers: [*one]}}
@@ -63,3 +63,33 @@ The node that has the first choice of devices wins over an emptier one:
   steps:
   - create pods/p: {spec: {containers: [{name: app, image: app}], resourceClaims: [{name: c, resourceClaimName: c}]}}
   - until pods/p: {spec: {nodeName: a}}
+
+Pods that share a claim and have one of their own all get a node, and no device twice:
+  given:
+  - create nodes/a: *node
+  - create nodes/b: *node
+  - *class
+  - create resourceslices/a: {spec: {driver: d, nodeName: a, pool: {name: a, generation: 1, resourceSliceCount: 1}, devices: [name: "0"]}}
+  - create resourceslices/b: {spec: {driver: d, nodeName: b, pool: {name: b, generation: 1, resourceSliceCount: 1}, devices: [name: "0"]}}
+  - create resourceslices/n: {spec: {driver: net, allNodes: true, pool: {name: net, resourceSliceCount: 1}, devices: [name: "0"]}}
+  - create resourceclaims/link:
+      spec: {devices: {requests: [{name: r, exactly: {deviceClassName: gpu, selectors: [cel: {expression: device.driver == "net"}]}}]}}
+  - create resourceclaims/p: &local
+      spec: {devices: {requests: [{name: r, exactly: {deviceClassName: gpu, selectors: [cel: {expression: device.driver == "d"}]}}]}}
+  - create resourceclaims/q: *local
+  - create pods/p: {spec: {containers: [], resourceClaims: [&link {name: link, resourceClaimName: link}, {name: c, resourceClaimName: p}]}}
+  - create pods/q: {spec: {containers: [], resourceClaims: [*link, {name: c, resourceClaimName: q}]}}
+  steps:
+  - until pods: [spec: {nodeName: a}, spec: {nodeName: b}]
+
+An allocation tells the eviction controller what its request tolerates:
+  given:
+  - create nodes/a: *node
+  - *class
+  - *slice
+  - create devicetaintrules/all: {spec: {deviceSelector: {}, taint: {key: k, effect: NoExecute}}}
+  steps:
+  - create resourceclaims/c:
+      spec: {devices: {requests: [{name: r, exactly: {deviceClassName: gpu, tolerations: &brave [{key: k, operator: Exists}]}}]}}
+  - create pods/p: {spec: {containers: [], resourceClaims: [{name: c, resourceClaimName: c}]}}
+  - until resourceclaims/c: {status: {allocation: {devices: {results: [tolerations: *brave]}}}}

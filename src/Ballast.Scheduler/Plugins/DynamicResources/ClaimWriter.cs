@@ -55,7 +55,8 @@ internal sealed class ClaimWriter(
                             },
                             ReservedFor =
                             [
-                                .. now.Status?.ReservedFor ?? [],
+                                // The cache may lack an earlier attempt's entry, and the API refuses a second one.
+                                .. now.Status?.ReservedFor?.Where(user => user.Uid != pod.Uid) ?? [],
                                 new()
                                 {
                                     Resource = "pods",

@@ -476,6 +476,44 @@ public sealed class DynamicResourcesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_claim_that_loses_its_devices_while_they_are_made_ready_fails_the_binding()
+    {
+        await _cluster.CreateAsync(Class());
+        await _cluster.CreateAsync(Slice("a", Device("1", with: d => d.BindingConditions = ["Attached"])));
+        await _cluster.CreateAsync(Claim("c", Request()));
+        await _cluster.StartAsync();
+        var (pod, cancel) = (new PodInfo(Pod("p", "c")), TestContext.Current.CancellationToken);
+        var binding = _plugin.PreBindAsync(Reserve(pod, "a"), pod, "a", cancel);
+        await Eventually.TrueAsync(async () => (await ClaimAsync("c")).Status?.ReservedFor is { Count: 1 }, "the claim is reserved");
+
+        await _cluster
+            .Client.Resources<Resourcev1ResourceClaim>()
+            .UpdateStatusAsync((await ClaimAsync("c")) with { Status = new() }, cancel);
+
+        await Eventually.TrueAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromMinutes(1));
+                return binding.IsCompleted;
+            },
+            "it gives up"
+        );
+        await Assert.ThrowsAsync<PluginException>(() => binding);
+    }
+
+    [Fact]
+    public async Task A_second_attempt_does_not_reserve_a_claim_twice()
+    {
+        var store = _cluster.Informers.For<Resourcev1ResourceClaim>().Store;
+        var writer = new ClaimWriter(_cluster.Client.Resources<Resourcev1ResourceClaim>(), store, TimeSpan.Zero, _time);
+        var claim = (await _cluster.CreateAsync(Claim("c", Request()))) with { Status = new() { Allocation = new() } };
+        await _cluster.StartAsync();
+        foreach (var isNew in (bool[])[true, false])
+            await writer.ReserveAsync(claim, isNew, new(Pod("p", "c")), TestContext.Current.CancellationToken);
+        Assert.Single((await ClaimAsync("c")).Status.ReservedFor);
+    }
+
+    [Fact]
     public async Task Devices_behind_an_extended_resource_count_in_the_score_of_NodeResourcesFit()
     {
         const string Gpu = "deviceclass.resource.kubernetes.io/gpu";
