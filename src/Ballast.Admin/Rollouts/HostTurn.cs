@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;

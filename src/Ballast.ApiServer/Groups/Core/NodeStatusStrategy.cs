@@ -31,7 +31,7 @@ internal sealed partial class NodeStatusStrategy(NodeStrategy main) : StatusStra
     protected override void Check(Field document) => CheckStatus(document["status"]);
 
     /// <summary>Addresses must be unique, as upstream requires, and well-formed, because the API server connects to them.</summary>
-    private static void CheckAddresses(Field addresses)
+    public static void CheckAddresses(Field addresses)
     {
         var seen = new HashSet<(string, string)>();
         foreach (var item in addresses.Items)

@@ -224,6 +224,12 @@ internal static class Writes
         {} -> status {status: {containerStatuses: [{name: a, user: {linux: {uid: 4294967294, gid: 0}}}]}} => {}
         {} -> status {status: {podIP: 10.0.0.1, podIPs: [ip: 10.0.0.1, ip: 'fd00::1']}} -> status {status: {podIP: null, podIPs: null}} => {status: {podIP: null}}
 
+        # pods spec: {restartPolicy: Never, $P}
+        {} -> status $ENDED -> status {status: {containerStatuses: [{name: a, containerID: next, state: {running: {}}}]}} => {}
+        {} -> status $ENDED -> status {status: {containerStatuses: [{name: a, restartCount: 1, state: {running: {}}}]}} => {}
+        {} -> status {status: {containerStatuses: [{name: a, state: {terminated: {exitCode: 1}}}]}} -> status {status: {containerStatuses: [{name: a, state: {waiting: {}}, lastState: {terminated: {exitCode: 1}}}]}} => {}
+        {} -> status {status: {containerStatuses: [{name: a, state: {terminated: {exitCode: 137, reason: ContainerStatusUnknown}}}]}} -> status $RUNS => {}
+
         # resourcequotas spec: {hard: {pods: 1500m}}
         {} -> status {status: {hard: {pods: 1500m}, used: {pods: 0}}} => {}
 
