@@ -8,7 +8,6 @@ using Ballast.Admin.Setup;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Revocations;
 using Ballast.Client;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Apply.Agent;
