@@ -43,6 +43,7 @@ public sealed class ApiServerTests
         ("Authentication/Impersonation.cs", "Authorization", "acting as somebody else is itself a permission"),
         ("Authorization/ServerAuthorization.cs", "Bootstrap", "nodes are judged by the rules of the role system:node"),
         ("Registry/ResourceRequest.cs", "Authentication", "UserInfo: who asks is a part of every request"),
+        ("Registry/ServerEvents.cs", "Authentication", "UserInfo: these events are written by the server itself"),
         ("Groups/Core/Services/ClusterIPAllocator.cs", "Authentication", "UserInfo: allocations are written by the server itself"),
     ];
 

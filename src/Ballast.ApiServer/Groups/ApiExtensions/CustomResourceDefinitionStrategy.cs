@@ -117,7 +117,7 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
         }
     }
 
-    /// <summary>Whether its conversion webhook has a CA bundle without a certificate. Blank text is a common placeholder for none.</summary>
+    /// <summary>Whether its conversion webhook has a CA bundle without a certificate. Blank text often stands for none.</summary>
     public static bool HasInvalidBundle(JsonObject crd) =>
         crd.Text("spec", "conversion", "webhook", "clientConfig", "caBundle") is var bundle
         && (Base64.IsValid(bundle) ? Encoding.UTF8.GetString(Convert.FromBase64String(bundle)) : bundle) is var pem

@@ -16,7 +16,9 @@ internal static class Services
                 [
                     Column.ObjectName,
                     Column.Text("Type", "spec.type", d => d.Text("spec", "type")),
-                    Column.Text("Cluster-IP", "spec.clusterIP", d => Cells.OrNone(d.Text("spec", "clusterIP"))),
+                    Column.Text("Cluster-IP", "spec.clusterIP", d =>
+                        Cells.OrNone(d.Strings("spec", "clusterIPs").FirstOrDefault(d.Text("spec", "clusterIP")))
+                    ),
                     Column.Text("External-IP", "spec.externalIPs", ExternalAddress),
                     Column.Text("Port(s)", "spec.ports", d => Cells.OrNone(string.Join(',', d.Objects("spec", "ports").Select(Port)))),
                     Column.Age,
