@@ -1,10 +1,12 @@
 using System.Net;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.Proxy.ApiServers;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Policies;
 using Ballast.Proxy.Services;
+using Ballast.Proxy.WireGuard;
 using k8s;
 using k8s.Models;
 
@@ -62,9 +64,16 @@ internal static class KernelSetup
             ("network policies", IPFamily.Both.SelectMany(ip => new PolicyRules(Direction.Ingress, ip, pods, Ranges).Of(policies))),
             ("host ports", HostPorts.Rules(ports, Ranges, rules.Masquerade).Concat(ProbePod.Rules(Ranges, rules.Masquerade))),
             ("the tunnel between subnets", TunnelRules.Of(Endpoints[0].Address, [Endpoints[0].Address], Ranges)),
+            ("the encryption of pod traffic", Ranges.Zip(Endpoints, Encryption).SelectMany(objects => objects)),
             ("the fast failover of pods' API clients", IPFamily.Both.SelectMany(ip => ConnectionResets.Rules(ip, []))),
         ];
     }
+
+    private static IEnumerable<NftObject> Encryption(IPNetwork pods, IPEndPoint node) =>
+        [
+            .. new SourceRules(pods, 0, (node.Address, "lo"), node.Address, [pods], [node.Address]).Objects(),
+            .. new WireGuardRules(pods, pods, [node.Port], mtu: 1440).Of(WireGuardStage.Require),
+        ];
 
     private static IEnumerable<NftObject> Services(ServiceRules rules, IPEndPoint[] endpoints, int? affinitySeconds = null) =>
         IPFamily

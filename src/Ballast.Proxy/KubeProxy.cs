@@ -12,6 +12,7 @@ using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Policies;
 using Ballast.Proxy.Services;
 using Ballast.Proxy.Serving;
+using Ballast.Proxy.WireGuard;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -41,7 +42,8 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             : null;
         var services = new ServiceProxy(options, catalog, nodes, prober, hostPorts, Interfaces, tools, repairs, events, context);
         var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, repairs, context) : null;
-        var routes = new PodRoutes(options, nodes, tools, repairs, context);
+        var mesh = new WireGuardMesh(options, new(client, informers, nodes, context), catalog, new(client, nodes, log), tools, context);
+        var routes = new PodRoutes(options, nodes, mesh, tools, repairs, context);
         settings.PodInterfaces = () => routes.Interfaces;
         var forwarding = new ForwardingProber(options, routes, catalog, HasRules, tools, repairs, context);
         var paths = new PodPathProber(options, routes, catalog, probes, forwarding, new(Condition(PodNetworkCondition.Type)), context);
@@ -85,7 +87,7 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
 
         List<(string, Func<CancellationToken, Task>)> parts =
         [
-            ("Services", services.RunAsync),
+            ("Services", ServeAsync),
             ("Pool addresses", pool.RunAsync),
             ("Fitness", fitness.RunAsync),
         ];
@@ -113,6 +115,14 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
         // Rules that nobody keeps up to date any more would block the wrong pods.
         parts.Add(("Network policies", policies is null ? new NftTable(PolicyRules.Table, tools).DeleteAsync : policies.RunAsync));
         await Supervisor.RunAsync([("Informers", WatchAsync), .. parts], log, cancel);
+
+        // The kubelet starts no pod before the Services have their rules.
+        async Task ServeAsync(CancellationToken stop)
+        {
+            if (options.PodRoutes)
+                await routes.WaitUntilSafeAsync(stop);
+            await services.RunAsync(stop);
+        }
 
         bool HasRules() => services.Loop.Age is not null;
 

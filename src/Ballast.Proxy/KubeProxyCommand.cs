@@ -9,6 +9,7 @@ using Ballast.Proxy.LoadBalancers;
 using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Policies;
 using Ballast.Proxy.Services;
+using Ballast.Proxy.WireGuard;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.Proxy;
@@ -68,8 +69,12 @@ public static class KubeProxyCommand
             await new NftTable(PolicyRules.Table, tools).DeleteAsync(cancel);
             await new NftTable(ConnectionResets.Table, tools).DeleteAsync(cancel);
             await ForwardPolicy.RemoveAsync(tools, cancel);
-            await PodRoutes.SetAsync(tools, [], cancel);
-            await Tunnel.RemoveAsync(new(TunnelRules.Table, tools), await Underlay.ReadAsync(tools, cancel), tools, cancel);
+            await RouteTable.SetAsync(tools, [], WireGuardDevice.Prefix, cancel);
+            var underlay = await Underlay.ReadAsync(tools, cancel);
+            await Tunnel.RemoveAsync(underlay, tools, cancel);
+            await MarkRouting.RemoveAsync(tools, cancel);
+            await new WireGuardDevice(tools, TimeProvider.System, log).RemoveAsync(underlay, cancel);
+            await new NftTable(TunnelRules.Table, tools).DeleteAsync(cancel);
         }
         catch (KernelException failure)
         {

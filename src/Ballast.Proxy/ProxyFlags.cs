@@ -129,7 +129,7 @@ internal sealed class ProxyFlags(FlagSet flags)
     public Flag<bool> CheckKernel { get; } =
         flags.Bool("check-kernel", false, "Try every form of rule without loading it, print what will not work, and exit.");
 
-    public Flag<bool> Cleanup { get; } = flags.Bool("cleanup", false, "Remove the rules, the routes and the tunnel, and exit.");
+    public Flag<bool> Cleanup { get; } = flags.Bool("cleanup", false, "Remove the rules, the routes and the tunnels, and exit.");
 
     /// <summary>What has no effect in the file of <c>--config</c>, once <see cref="Options"/> has read it.</summary>
     public IReadOnlyList<string> Warnings { get; private set; } = [];

@@ -37,6 +37,12 @@ internal static class ProxyMetrics
         Family
     );
 
+    private static readonly Gauge TunnelDown = Metrics.CreateGauge(
+        "kubeproxy_wireguard_tunnel_down",
+        "1 for each node that answers, but not through WireGuard.",
+        "peer"
+    );
+
     public static ChangeMetrics ServiceChanges { get; } = new($"{Rules}_service_changes", "Changes of Services");
 
     public static ChangeMetrics EndpointChanges { get; } = new($"{Rules}_endpoint_changes", "Changes of EndpointSlices");
@@ -56,6 +62,14 @@ internal static class ProxyMetrics
 
     public static Gauge NetworkFailing { get; } =
         Metrics.CreateGauge("kubeproxy_network_failing", "1 while the node's network has a fault that cannot be repaired.");
+
+    public static void TunnelsDown(IReadOnlyList<string> peers)
+    {
+        foreach (var mended in TunnelDown.GetAllLabelValues().Select(labels => labels[0]).Except(peers).ToList())
+            TunnelDown.RemoveLabelled(mended);
+        foreach (var peer in peers)
+            TunnelDown.WithLabels(peer).Set(1);
+    }
 
     public static void Queued(DateTimeOffset now)
     {

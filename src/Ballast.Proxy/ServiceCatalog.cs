@@ -27,6 +27,10 @@ internal sealed class ServiceCatalog
 
     public Informer<V1ServiceCIDR> Ranges { get; }
 
+    /// <summary>Where the API servers listen.</summary>
+    public IEnumerable<int> ApiPorts =>
+        _byService["default/kubernetes"].SelectMany(slice => slice.Ports ?? []).Select(port => Parsed.Port(port.Port)).OfType<int>();
+
     public Task WaitForSyncAsync(CancellationToken cancel) =>
         Task.WhenAll(Services.WaitForSyncAsync(cancel), Slices.WaitForSyncAsync(cancel));
 

@@ -7,6 +7,7 @@ using Ballast.Client.Fencing;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.ClusterDns;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Configuration;
@@ -23,6 +24,9 @@ public sealed record ClusterConfiguration
     public const string DefaultPodSubnet = "10.244.0.0/16";
 
     public const string DefaultEtcdDataDir = "/var/lib/etcd";
+
+    public const string WireGuardNeedsOwnNetwork =
+        "wireguard needs Ballast's own pod network and kube-proxy: with another network plugin, use that plugin's encryption";
 
     private const string PortFlag = "secure-port";
 
@@ -79,6 +83,18 @@ public sealed record ClusterConfiguration
 
     /// <summary>kube-proxy's <c>--forward-rules</c>; null if not said. kubeadm has no such field.</summary>
     public string? ForwardRules { get; init; }
+
+    /// <summary>Null if not said: a cluster that exists then stays as it is. A file names only the first or the last stage.</summary>
+    public WireGuardStage? WireGuard { get; init; }
+
+    /// <summary>The same, in a file's words.</summary>
+    internal string? PodEncryption =>
+        WireGuard switch
+        {
+            null => null,
+            WireGuardStage.Off => "none",
+            _ => "wireguard",
+        };
 
     /// <summary>No host gets a kube-proxy.</summary>
     public bool ProxyDisabled { get; init; }
@@ -279,6 +295,7 @@ public sealed record ClusterConfiguration
             Bgp = null,
             LoadBalancerServices = null,
             ForwardRules = null,
+            WireGuard = null,
             Dns = DnsSettings.None,
         };
 

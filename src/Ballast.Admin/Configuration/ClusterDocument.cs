@@ -6,6 +6,7 @@ using Ballast.ApiMachinery.Yaml;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.ClusterDns;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.Configuration;
@@ -44,6 +45,7 @@ internal static partial class ClusterDocument
             Dns = DnsSettings.Read(document[DnsSettings.Field]),
             PodNetworkDisabled = document["podNetwork"]["disabled"].Flag() ?? false,
             ForwardRules = ForwardRules(document),
+            WireGuard = Encryption(document["podNetwork"]["encryption"], document),
             ProxyDisabled = document["proxy"]["disabled"].Flag() ?? false,
             CertSans = document["apiServer"]["certSANs"].Texts(),
             ApiServerArguments = document["apiServer"]["extraArgs"].Arguments(),
@@ -88,7 +90,11 @@ internal static partial class ClusterDocument
                 ("disabled", cluster.DnsDisabled ? true : null),
                 .. cluster.Dns.ToJson().Select(field => (field.Key, field.Value?.DeepClone())),
             ]),
-            ["podNetwork"] = Map(("disabled", cluster.PodNetworkDisabled ? true : null), ("forwardRules", cluster.ForwardRules)),
+            ["podNetwork"] = Map(
+                ("disabled", cluster.PodNetworkDisabled ? true : null),
+                ("forwardRules", cluster.ForwardRules),
+                ("encryption", cluster.PodEncryption)
+            ),
             ["proxy"] = Disabled(cluster.ProxyDisabled),
             ["etcd"] = cluster.ExternalEtcd is { } etcd
                 ? Map(
@@ -140,11 +146,28 @@ internal static partial class ClusterDocument
         return version;
     }
 
+    /// <param name="document">The ClusterConfiguration, wherever the field is.</param>
+    public static WireGuardStage? Encryption(ConfigurationField field, ConfigurationField document)
+    {
+        var choice = field.Choice("none", "wireguard");
+        if (choice == "wireguard" && HasOtherNetwork(document))
+            field.Refuse(ClusterConfiguration.WireGuardNeedsOwnNetwork);
+        return choice switch
+        {
+            null => null,
+            "none" => WireGuardStage.Off,
+            _ => WireGuardStage.Require,
+        };
+    }
+
+    private static bool HasOtherNetwork(ConfigurationField document) =>
+        document["podNetwork"]["disabled"].Flag() == true || document["proxy"]["disabled"].Flag() == true;
+
     private static string? ForwardRules(ConfigurationField document)
     {
         var field = document["podNetwork"]["forwardRules"];
         var rules = field.OneOf("cluster", "all", "none");
-        if (rules is not null && (document["podNetwork"]["disabled"].Flag() == true || document["proxy"]["disabled"].Flag() == true))
+        if (rules is not null && HasOtherNetwork(document))
             field.Warn("has no effect: only Ballast's own pod network adds rules to FORWARD");
         return rules;
     }

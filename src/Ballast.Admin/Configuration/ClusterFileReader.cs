@@ -132,6 +132,8 @@ internal sealed class ClusterFileReader
         );
         if (cluster.Dns != DnsSettings.None)
             _shared[DnsSettings.Field].Refuse("all but disabled belongs in the first document of this file, beside hosts");
+        _ = Either(networks["encryption"], _shared["podNetwork"]["encryption"]);
+        var encryption = ClusterDocument.Encryption(networks["encryption"], _shared);
         var version = Either(_root["kubernetesVersion"], _shared["kubernetesVersion"]);
         cluster = cluster.WithOwnSettings(_root) with
         {
@@ -144,12 +146,20 @@ internal sealed class ClusterFileReader
             ServiceSubnet = places.Services.Parsed(ClusterConfiguration.Ranges) ?? cluster.ServiceSubnet,
             DnsDomain = places.DnsDomain.Text() ?? cluster.DnsDomain,
             Dns = DnsSettings.Read(places.Dns),
+            WireGuard = cluster.WireGuard ?? encryption,
         };
         new ClusterChecks(_shared, cluster) { Places = places, RefusesOverlap = true }.Run();
         cluster = WithOwnKeys(cluster, read);
         return read with
         {
-            ClusterOfEtcdHosts = cluster with { Dns = DnsSettings.None, ForwardRules = null, VirtualAddressGracePeriod = null, Bgp = null },
+            ClusterOfEtcdHosts = cluster with
+            {
+                Dns = DnsSettings.None,
+                ForwardRules = null,
+                WireGuard = null,
+                VirtualAddressGracePeriod = null,
+                Bgp = null,
+            },
             BgpPasswords = _bgpPasswords,
             Cluster = _components.AddTo(WithEtcdHosts(cluster, read.Hosts), _kubeadm),
         };

@@ -10,7 +10,7 @@ internal static class ClusterFileWriter
     public static string Write(ClusterFile file)
     {
         var cluster = file.Cluster;
-        var kubeadms = YamlDocument.ParseAll((cluster with { Dns = DnsSettings.None }).Render())[0].Value!.AsObject();
+        var kubeadms = YamlDocument.ParseAll((cluster with { Dns = DnsSettings.None, WireGuard = null }).Render())[0].Value!.AsObject();
         var (endpoint, address) = (Take("controlPlaneEndpoint"), Take("virtualAddress"));
         (string Key, JsonNode? Value)[] own =
         [
@@ -20,7 +20,15 @@ internal static class ClusterFileWriter
             ("controlPlaneEndpoint", $"{address}".WithPort(cluster.ApiPort) == $"{endpoint}" ? null : endpoint),
             (BgpSettings.Field, Take(BgpSettings.Field)),
             ("kubernetesVersion", string.Join('.', $"{Take("kubernetesVersion")}".TrimStart('v').Split('.').Take(2))),
-            ("networks", Map(("pods", cluster.PodSubnet), ("services", cluster.ServiceSubnet), ("dnsDomain", cluster.DnsDomain))),
+            (
+                "networks",
+                Map(
+                    ("pods", cluster.PodSubnet),
+                    ("services", cluster.ServiceSubnet),
+                    ("dnsDomain", cluster.DnsDomain),
+                    ("encryption", cluster.PodEncryption)
+                )
+            ),
             (DnsSettings.Field, cluster.Dns == DnsSettings.None ? null : cluster.Dns.ToJson()),
             ("loadBalancerServices", Take("loadBalancerServices")),
             .. KnownSettings.Own.Select(setting => (setting.Name, Take(setting.Name))),

@@ -14,7 +14,7 @@ internal enum SettingRule
     /// <summary>It stays if the file leaves it out.</summary>
     FollowsIfSet,
 
-    /// <summary>Steps of <c>apply</c> change it before any upgrade.</summary>
+    /// <summary>Steps of <c>apply</c> change it, and no upgrade does.</summary>
     HasOwnSteps,
 
     /// <summary>A file that asks for another value is refused.</summary>

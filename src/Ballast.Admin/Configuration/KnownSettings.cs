@@ -85,6 +85,7 @@ internal static class KnownSettings
         new("controlPlaneEndpoint", HasOwnSteps, c => c.ControlPlaneEndpoint) { NeedsApply = true },
         new("virtualAddress", HasOwnSteps, c => $"{c.VirtualAddress}") { NeedsApply = true },
         new(BgpSettings.Field, HasOwnSteps, c => $"{c.Bgp}") { NeedsApply = true },
+        new("podNetwork.encryption", HasOwnSteps, c => c.PodEncryption) { NeedsApply = true },
         new("clusterName", Fixed, c => c.ClusterName) { Way = Restore },
         new("networking.dnsDomain", Fixed, c => c.DnsDomain),
         new("networking.serviceSubnet", Fixed, c => c.ServiceSubnet),

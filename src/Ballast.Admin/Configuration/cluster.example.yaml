@@ -45,6 +45,7 @@ virtualAddress: 10.0.0.10
 #   pods: 10.244.0.0/16
 #   services: 10.96.0.0/12
 #   dnsDomain: cluster.local
+#   encryption: none
 
 ## Each node answers its pods' DNS queries, and follows changes at once. With coreDNS, that image does instead.
 # dns:

@@ -1,5 +1,6 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Setup;
+using Ballast.ComponentBase.PodEncryption;
 
 namespace Ballast.Admin.Phases;
 
@@ -35,6 +36,8 @@ public sealed class AddonPhase : IPhase
     public static ClusterConfiguration Without(IEnumerable<string> skipped, ClusterConfiguration cluster)
     {
         var phases = skipped.Select(name => HostPhases.Find(HostPhases.Init, name)).SelectMany(p => p.Subphases.Append(p)).ToList();
+        if (cluster.WireGuard > WireGuardStage.Off && (phases.Contains(PodNetwork) || phases.Contains(KubeProxy)))
+            throw new ClusterException(ClusterConfiguration.WireGuardNeedsOwnNetwork, 2);
         return cluster with
         {
             DnsDisabled = cluster.DnsDisabled || phases.Contains(Dns),
@@ -100,6 +103,9 @@ public sealed class AddonPhase : IPhase
         {
             if (HasProxy(context))
                 await HostProxy.AllowNodesAsync(context.Admin, cancel);
+            // They follow the encryption of pod traffic in the same ConfigMap.
+            if (HasProxy(context) && !HasDns(context))
+                await DnsService.AllowNodesAsync(context.Admin, cancel);
             return await _own.RunAsync(context, cancel);
         }
     }

@@ -7,6 +7,7 @@ using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.ComponentBase.Waiting;
 using k8s.Models;
 
@@ -134,7 +135,10 @@ public sealed class KubeadmNodeNetwork(HostPaths paths, string program, ISteps s
             {
                 Hint = "keep its DaemonSet off this node, or go on using it in place of this command",
             };
-        await new MachinePackages(steps.Warn).EnsureAsync(MachinePackages.ForProxy, cancel);
+        await new MachinePackages(steps.Warn).EnsureAsync(
+            [.. MachinePackages.ForProxy, .. cluster.WireGuard > WireGuardStage.Off ? MachinePackages.ForWireGuard : []],
+            cancel
+        );
         string[] cni = cluster.PodNetworkDisabled ? [] : [$"--cni-conf-dir={CniFolder}", $"--cni-state-dir={CniState}"];
         var daemon = Proxy([.. HostProxy.Pod(cluster, host, hasBalancer: false).Command, .. cni]);
         if (IsInstalled && !daemon.Runs(paths))

@@ -17,6 +17,7 @@ public sealed class PreflightPhase : IPhase
         new KubeletDropInCheck(),
         new FirewalldCheck(),
         new BridgeNetfilterCheck(),
+        new WireGuardCheck(),
         new ProcessorCheck(),
         new SwapCheck(),
         new NameResolutionCheck(),
@@ -39,6 +40,7 @@ public sealed class PreflightPhase : IPhase
         [
             .. context.HasEtcd ? MachinePackages.ForEtcd : [],
             .. KubeProxyPhase.IsFor(context) ? MachinePackages.ForProxy : [],
+            .. WireGuardCheck.IsFor(context) ? MachinePackages.ForWireGuard : [],
             .. context.Bgp is null ? [] : MachinePackages.ForBgp,
         ];
         await new MachinePackages(context.Steps.Warn, context.Settings.Archives).EnsureAsync([.. packages.Distinct()], cancel);

@@ -17,6 +17,9 @@ public sealed class MachinePackages(Action<string> say, string? archives = null)
     public static IReadOnlyList<string> ForContainers { get; } =
     ["containerd", "runc", "containernetworking-plugins", "iptables", .. ForProxy];
 
+    /// <summary>What a node that encrypts its pod traffic needs, beside the kernel's module.</summary>
+    public static IReadOnlyList<string> ForWireGuard { get; } = ["wireguard-tools"];
+
     /// <summary>What a host that announces addresses by BGP needs.</summary>
     public static IReadOnlyList<string> ForBgp { get; } = ["bird2", "iproute2"];
 

@@ -46,6 +46,8 @@ internal sealed partial record Package(string Name, params IReadOnlyList<string>
         new("iproute2", "ip") { Dnf = "iproute" },
         new("iptables", "iptables"),
         new("nftables", "nft") { Oldest = new(1, 0, 2) },
+        new("wireguard-tools", "wg"),
+        new("wireguard-go", "wireguard-go"),
         new("procps", "ps") { Dnf = "procps-ng" },
         new("kubernetes-client", "kubectl"),
         new("busybox-static", "busybox") { Dnf = "busybox" },

@@ -6,6 +6,7 @@ using Ballast.Client;
 using Ballast.Client.Certificates;
 using Ballast.Client.Remediation;
 using Ballast.ComponentBase.ClusterDns;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
@@ -78,6 +79,8 @@ public static class ClusterObjects
             data[ProxyKey] = proxy;
         if (cluster.ForwardRules is { } rules)
             data[ForwardRulesKey] = rules;
+        if (cluster.WireGuard > WireGuardStage.Off)
+            data[WireGuardApi.StageKey] = $"{cluster.WireGuard}";
 
         if (cluster.Dns is { Problem: null } dns && dns != DnsSettings.None)
             data[DnsSettings.Key] = dns.Render();
@@ -200,6 +203,12 @@ public static class ClusterObjects
                 AdditionalEndpoints = map.Data.TryGetValue(AdditionalEndpointsKey, out var endpoints) ? ParseEndpoints(endpoints) : [],
 
                 ForwardRules = map.Data.TryGetValue(ForwardRulesKey, out var rules) ? rules : null,
+                WireGuard = WireGuardApi.StageIn(map.Data) switch
+                {
+                    null => throw new ClusterException(WireGuardApi.InvalidStage),
+                    WireGuardStage.Off => null,
+                    var stage => stage,
+                },
 
                 LoadBalancerServices = map.Data.TryGetValue(LoadBalancerServices.Key, out var services)
                     ? LoadBalancerServices.Parse(services, problems => new ClusterException(problems))
@@ -228,6 +237,8 @@ public static class ClusterObjects
         var maps = client.Resources<V1ConfigMap>();
         var map = await maps.GetAsync("kube-system", ConfigurationName, cancel);
         var stored = Stored(cluster);
+        // Only WireGuardRollout changes it, in step with the nodes.
+        stored.Remove(WireGuardApi.StageKey);
         var changed = stored.Except(map.Data).ToList();
         string[] removable =
         [

@@ -24,7 +24,10 @@ public static class PodNetwork
     public static IEnumerable<Problem> NarrowLinks(IEnumerable<V1Node> nodes) =>
         from loss in Holding(nodes, "LargePacketsLost", "pings of full size are lost")
         let summary = $"the network of node {loss.Node} loses packets of its MTU"
-        select About(loss.Node, summary, $"{loss.Problem}: lower the MTU of its interface", $"{summary}: {loss.Problem}");
+        let remedy = loss.Reason == "FragmentsDropped"
+            ? "let IP fragments through, or set networks.mtu to what passes"
+            : "lower the MTU of its interface"
+        select About(loss.Node, summary, $"{loss.Problem}: {remedy}", $"{summary}: {loss.Problem}");
 
     private static Problem About(string node, string summary, string evidence, string sentence) =>
         NodeProblems.About(node, summary, evidence).AsProblem() with
@@ -34,11 +37,15 @@ public static class PodNetwork
         };
 
     /// <summary>What a node that is not Ready last said is out of date.</summary>
-    private static IEnumerable<(string Node, string Problem)> Holding(IEnumerable<V1Node> nodes, string type, string otherwise) =>
+    private static IEnumerable<(string Node, string? Reason, string Problem)> Holding(
+        IEnumerable<V1Node> nodes,
+        string type,
+        string otherwise
+    ) =>
         from node in nodes
         where node.IsReady
         from condition in node.Status.Conditions
         where condition.Type == type && condition.Status == "True"
         orderby node.Metadata.Name
-        select (node.Metadata.Name, NodeProblems.Line(condition.Message ?? otherwise));
+        select (node.Metadata.Name, condition.Reason, NodeProblems.Line(condition.Message ?? otherwise));
 }

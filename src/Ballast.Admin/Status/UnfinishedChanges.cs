@@ -1,6 +1,8 @@
 using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Setup;
 using Ballast.Client;
+using Ballast.ComponentBase.PodEncryption;
+using k8s.Models;
 
 namespace Ballast.Admin.Status;
 
@@ -14,6 +16,9 @@ internal static class UnfinishedChanges
         {
             if (await MaintenanceRecord.FindAsync(api, cancel) is { } run)
                 found.Add(Of($"a {run.Command}", $"it has {NodeProblems.Some([.. run.Left.Keys])} left", $"{run.Command} -f FILE"));
+            var settings = await api.Resources<V1ConfigMap>().FindAsync("kube-system", ClusterObjects.ConfigurationName, cancel);
+            if (WireGuardApi.StageIn(settings?.Data) is WireGuardStage.Accept or WireGuardStage.Send)
+                found.Add(Of("a change of networks.encryption", "plain pod traffic is accepted", "apply -f FILE"));
             if (await new RotationRecord(api).FindAsync(cancel) is not null)
                 found.Add(Of("a rotation of the CAs", "", $"certs rotate-ca{flags}"));
             foreach (var kind in new[] { RotationKind.Secrets, RotationKind.ServiceAccounts, RotationKind.Backups })

@@ -1,6 +1,7 @@
 using Ballast.Admin.Configuration;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.PodEncryption;
 
 namespace Ballast.Admin.Upgrades;
 
@@ -92,7 +93,9 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
     {
         if (File is null)
             return;
-        var (file, cluster) = (AtApiPort(File), AtApiPort(wanted));
+        // apply turns WireGuard on after its upgrades.
+        var file = AtApiPort(IsOfClusterFile ? File with { WireGuard = null } : File);
+        var cluster = AtApiPort(wanted with { WireGuard = wanted.WireGuard ?? WireGuardStage.Off });
         foreach (
             var setting in KnownSettings.All.Where(setting =>
                 setting.Rule is not (SettingRule.Follows or SettingRule.Stays) && (setting.NeedsApply || setting.Rule == SettingRule.Fixed)

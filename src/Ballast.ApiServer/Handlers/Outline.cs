@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
+using Ballast.ComponentBase.PodEncryption;
 
 namespace Ballast.ApiServer.Handlers;
 
@@ -10,7 +11,7 @@ namespace Ballast.ApiServer.Handlers;
 /// The few fields of a kind that every node needs of every object. A watch of outlines gets no event for a change to other fields, which
 /// would otherwise go to all nodes.
 /// </summary>
-internal sealed class Outline(Action<JsonObject> cut)
+internal sealed class Outline(Action<JsonObject> cut, params string[] annotations)
 {
     /// <summary>
     /// What network policies need. A node that lists or watches more pods than its own gets no more: environments, commands and
@@ -25,11 +26,14 @@ internal sealed class Outline(Action<JsonObject> cut)
     });
 
     /// <summary>What routes and probes need. kube-proxy asks for it.</summary>
-    private static readonly Outline OfNodes = new(node =>
-    {
-        Keep(node.ObjectAt("spec"), "podCIDR", "podCIDRs");
-        Keep(node.ObjectAt("status"), "addresses");
-    });
+    private static readonly Outline OfNodes = new(
+        node =>
+        {
+            Keep(node.ObjectAt("spec"), "podCIDR", "podCIDRs");
+            Keep(node.ObjectAt("status"), "addresses");
+        },
+        WireGuardApi.PublicKeyAnnotation
+    );
 
     /// <summary>Null if the request gets whole objects.</summary>
     public static Outline? For(ApiRequest request, ResourceScope scope, ListOptions options) =>
@@ -55,7 +59,20 @@ internal sealed class Outline(Action<JsonObject> cut)
     private ReadOnlyMemory<byte> Encode(StoredObject whole)
     {
         var document = whole.ToDocument();
-        Keep(document.Metadata, "name", "namespace", "uid", "resourceVersion", "creationTimestamp", "deletionTimestamp", "labels");
+        Keep(
+            document.Metadata,
+            "name",
+            "namespace",
+            "uid",
+            "resourceVersion",
+            "creationTimestamp",
+            "deletionTimestamp",
+            "labels",
+            "annotations"
+        );
+        Keep(document.Metadata.ObjectAt("annotations"), annotations);
+        if (document.Metadata["annotations"] is not JsonObject { Count: > 0 })
+            document.Metadata.Remove("annotations");
         cut(document);
         return Documents.Encode(document);
     }

@@ -39,7 +39,14 @@ internal sealed record AdoptRestored(ClusterDocuments Cluster, IReadOnlyList<str
         using var api = agent.Api();
         var maps = api.Resources<V1ConfigMap>();
         if (await maps.FindAsync(KubeSystem, ClusterObjects.ConfigurationName, cancel) is not null)
-            RequireSameNetworks(await ClusterObjects.ConfigurationAsync(api, cancel), Cluster.Read());
+        {
+            var (restored, wanted) = (await ClusterObjects.ConfigurationAsync(api, cancel), Cluster.Read());
+            RequireSameNetworks(restored, wanted);
+            if (restored.WireGuard is not null && wanted.WireGuard is null)
+                agent.Steps.Warn(
+                    "the backup's cluster encrypted its pod traffic, and this one does not: the file lacks networks.encryption"
+                );
+        }
         foreach (var (space, name) in Outdated)
         {
             if (await maps.FindAsync(space, name, cancel) is { } map)

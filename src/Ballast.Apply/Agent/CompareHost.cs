@@ -7,9 +7,11 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Phases.Preflight;
 using Ballast.Admin.Pki;
+using Ballast.Admin.Setup;
 using Ballast.Admin.Setup.Rendering;
 using Ballast.Admin.Upgrades;
 using Ballast.Apply.Facts;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.Etcd;
 
 namespace Ballast.Apply.Agent;
@@ -47,6 +49,11 @@ internal sealed record CompareHost(HostDocuments Documents, HostFacts Facts, str
         var (wanted, host) = (comparison.Wanted, comparison.Wanted.Host);
         if (Documents.Entry.Role != ClusterFileRole.Etcd)
             facts = await WithEndpointAsync(facts, new(host, comparison.Current.Cluster, Program, time), host.Paths, cancel);
+        if (
+            wanted.Components.Contains(HostProxy.Component)
+            && Documents.Cluster.Read().WireGuard > (comparison.Current.Cluster.WireGuard ?? WireGuardStage.Off)
+        )
+            facts = facts.With((await WireGuardCheck.FindAsync(cancel)).Select(finding => finding.Ignoring(Documents.Entry.IgnoredChecks)));
         if (wanted.Components.Contains("etcd") && wanted.Components.All(wanted.State.Manifests.ContainsKey))
             facts = await WithEtcdVersionAsync(facts, host, time, cancel);
         return facts.Needing(Remedy.Upgrade) is []

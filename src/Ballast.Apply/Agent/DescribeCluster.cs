@@ -15,6 +15,7 @@ using Ballast.Apply.Facts;
 using Ballast.Apply.Revocations;
 using Ballast.Client;
 using Ballast.Client.Nodes;
+using Ballast.ComponentBase.PodEncryption;
 using k8s.Models;
 
 namespace Ballast.Apply.Agent;
@@ -57,6 +58,7 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
                 OverridesEtcdServers = current.ApiServerArguments.Any(flag => flag.Key == ControlPlaneEtcd.Flag),
                 NodeAddresses = await new NodeAddressRecord(api).ReadAsync(cancel),
                 VerifiesKubelets = current.VerifiesKubelets,
+                WireGuard = current.WireGuard ?? WireGuardStage.Off,
                 RefusesKubelets =
                     KubeletVerification.Of(current, agent.Paths, api, agent.Time) is { } kubelets
                     && await kubelets.RefusedAsync(cancel) is not [],
@@ -72,6 +74,8 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
     {
         if (Cluster?.Read() is not { } wanted)
             return facts;
+        if (wanted.WireGuard > WireGuardStage.Off && (current.PodNetworkDisabled || current.ProxyDisabled))
+            return facts with { Problems = [$"networks.encryption: {ClusterConfiguration.WireGuardNeedsOwnNetwork}"] };
 
         // Steps of their own change BGP, the endpoint and where etcd is, before any upgrade.
         (facts, current) = (facts with { HasOtherBgp = wanted.Bgp != current.Bgp }, current with { Bgp = wanted.Bgp });

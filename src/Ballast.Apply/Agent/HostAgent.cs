@@ -130,6 +130,7 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 [JsonDerivedType(typeof(UpdateEndpoint), nameof(UpdateEndpoint))]
 [JsonDerivedType(typeof(ConfigureBgp), nameof(ConfigureBgp))]
 [JsonDerivedType(typeof(StoreBgp), nameof(StoreBgp))]
+[JsonDerivedType(typeof(SwitchWireGuard), nameof(SwitchWireGuard))]
 [JsonDerivedType(typeof(CompareHost), nameof(CompareHost))]
 [JsonDerivedType(typeof(ChangeHost), nameof(ChangeHost))]
 [JsonDerivedType(typeof(MoveHost), nameof(MoveHost))]

@@ -1,5 +1,6 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Manifests;
+using Ballast.ComponentBase.PodEncryption;
 
 namespace Ballast.Apply.Facts;
 
@@ -36,6 +37,8 @@ internal sealed record ClusterFacts
 
     /// <summary>Whether its <c>bgp</c> differs from the file's.</summary>
     public bool HasOtherBgp { get; init; }
+
+    public WireGuardStage WireGuard { get; init; }
 
     /// <summary>The members' client URLs, as the cluster has stored them; null if etcd is on the control planes.</summary>
     public IReadOnlyList<string>? ExternalEtcd { get; init; }

@@ -90,6 +90,10 @@ internal sealed record HostFacts
 
     public HostFacts With(IEnumerable<PreflightFinding> findings)
     {
+        // The plan installs that package before anything needs it.
+        findings = findings.Where(finding =>
+            finding.Check != WireGuardCheck.Name || !MissingExtraPackages.Contains(WireGuardCheck.Userspace)
+        );
         var sentences = findings.ToLookup(finding => finding.IsError, finding => $"[{finding.Check}] {finding.Sentence}");
         return this with { Problems = [.. Problems, .. sentences[true]], Warnings = [.. Warnings, .. sentences[false]] };
     }

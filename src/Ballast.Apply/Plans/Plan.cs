@@ -115,4 +115,5 @@ public enum StepAction
     PrepareMove,
     Move,
     MoveWorker,
+    WireGuard,
 }

@@ -73,6 +73,7 @@ internal sealed class Planner
         var addOns = new AddOnPlanner(_survey);
         var bgp = new BgpPlanner(_survey, [.. Running]);
         var kubelets = new KubeletCertificatePlanner(_survey, _roster);
+        var wireGuard = new WireGuardPlanner(_survey);
         var history = new HistoryChecks(_survey);
         _problems.AddRange(history.Problems());
         _problems.AddRange(new HostChecks(_survey, _roster).Problems());
@@ -87,12 +88,14 @@ internal sealed class Planner
         _warnings.AddRange(history.Warnings());
         _warnings.AddRange(_endpoint.Warnings());
         _warnings.AddRange(bgp.Warnings());
+        _warnings.AddRange(wireGuard.Warnings());
         _warnings.AddRange(backups.Warnings());
         _warnings.AddRange(monitoring.Warnings());
         _warnings.AddRange(addOns.Warnings());
         _steps.AddRange(Reached.Installs(_survey.Version));
         _steps.AddRange(Joined.Repairs());
         _steps.AddRange(monitoring.Installs());
+        _steps.AddRange(wireGuard.FirstSteps());
         ForgetReplaced();
         Remove(_roster.Unlisted.Where(k => !k.IsAlive));
         RevokeFormerNodes();
@@ -118,6 +121,8 @@ internal sealed class Planner
         ChangeWorkersAndCleanUp();
         _steps.AddRange(backups.Steps());
         _steps.AddRange(monitoring.Steps());
+        _kept.AddRange(wireGuard.Skipped(_steps));
+        _steps.AddRange(wireGuard.LastSteps(_steps));
         EncryptSecrets();
         var areHostsChanging = _survey.Cluster is not null && _steps.Count > 0;
         _problems.AddRange(addOns.Problems(areHostsChanging));

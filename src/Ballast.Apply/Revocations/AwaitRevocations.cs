@@ -2,8 +2,10 @@ using System.Collections.Concurrent;
 using System.Net;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Rollouts;
 using Ballast.Apply.Agent;
 using Ballast.Client;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
@@ -39,6 +41,13 @@ internal sealed record AwaitRevocations(string[] Ids, string[] Users) : Request<
                 .Select(server => OfServerAsync(server.Key, server.Value)),
             Parallel.ForEachAsync(nodes, options, async (node, _) => await OfKubeletAsync(node)),
         ]);
+        // Only now, or such a node could publish its key again.
+        if (nodes.Any(node => node.GetAnnotation(WireGuardApi.PublicKeyAnnotation) is not null))
+            await WireGuardRollout.WithdrawKeysAsync(
+                api,
+                nodes.Where(node => Users.Contains(RevocationTarget.NodePrefix + node.Name())),
+                cancel
+            );
         return [.. problems.Order(StringComparer.Ordinal)];
 
         Task OfKubeletAsync(V1Node node) =>

@@ -7,6 +7,7 @@ using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
 using Ballast.Apply.Revocations;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Apply.Steps;
@@ -62,6 +63,9 @@ internal sealed class PlanRunner(
                 hosts.ControlPlane.AskAsync(new RecordNodeAddresses(new KubeletCertificatePlanner(survey, new(survey)).Changes()), cancel)
             ),
             StepAction.VerifyKubelets => EachAsync(stage, 1, _ => hosts.ControlPlane.AskAsync(new VerifyKubelets(), cancel)),
+            StepAction.WireGuard => EachAsync(stage, 1, _ =>
+                hosts.ControlPlane.AskAsync(new SwitchWireGuard(survey.Configuration.WireGuard == WireGuardStage.Require), cancel)
+            ),
             StepAction.UpdateKeys => EachAsync(stage, 1, step => UpdateKeysAsync(step.Host, cancel)),
             StepAction.PrepareMove => MoveAsync(prepares: true, finishes: false, stage.Count),
             StepAction.Move => MoveAsync(prepares: false, finishes: true, stage.Count),

@@ -1,6 +1,7 @@
 using System.Net;
 using Ballast.Client;
 using Ballast.Client.Nodes;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.ControllerManager.Nodes;
 using k8s.Models;
@@ -32,7 +33,7 @@ internal sealed class NodeSource(
         .. new[] { 22, 2379, 2380, 2381, 6443, 6444, 8404, 10053, 10249, 10250, 10256, 10257, 10259, 10261 }.Select(p =>
             PortName(p, "TCP")
         ),
-        .. new[] { 68, 546, 4789, 10053 }.Select(port => PortName(port, "UDP")),
+        .. new[] { 68, 546, 4789, 10053, WireGuardApi.Port }.Select(port => PortName(port, "UDP")),
     ];
 
     private readonly HashSet<string> _reserved = [.. NodesOwn, .. apiPorts.Select(port => PortName(port, "TCP"))];

@@ -5,6 +5,7 @@ using Ballast.Admin.Hosts;
 using Ballast.Admin.Phases;
 using Ballast.Admin.Setup.Rendering;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.Etcd;
 using Ballast.Laboratory.Clusters;
 
@@ -65,7 +66,7 @@ public sealed class DescribedCluster
         if (NamesHosts && spec.Topology != Topology)
             throw new ClusterException("--topology cannot be combined with a file that has hosts: their roles say where etcd runs", 2);
         spec = new FileEndpoint(File).New(WithSettings(NamesHosts ? new NamedHosts(File).New(spec) : spec, kept: null), steps);
-        WarnOfBgp(spec, steps);
+        WarnOfNetwork(spec, steps);
         if (File.LoadBalancerServices.Pool.Count > 0 && (!spec.RunsContainers || spec is { HasRoutedZones: true, HasBgp: false }))
             steps.Warn("not applied: the pool of loadBalancerServices needs containers, and either one subnet or bgp");
         var hosts = IPNetwork.Parse($"{spec.Network}.{spec.Subnet}.0/24");
@@ -89,7 +90,7 @@ public sealed class DescribedCluster
                 Hint = "choose another --name, or delete this cluster first",
             };
         wanted = new FileEndpoint(File).Existing(wanted, steps);
-        WarnOfBgp(wanted, steps);
+        WarnOfNetwork(wanted, steps);
         if (!keepsFlags)
             return wanted;
         if ((Cluster.KubeletConfiguration, Cluster.ProxyConfiguration) != (spec.FromFile?.Kubelet, spec.FromFile?.Proxy))
@@ -113,10 +114,12 @@ public sealed class DescribedCluster
             host.KubeletArguments.Where(flag => flag.Key != "register-with-taints");
     }
 
-    private void WarnOfBgp(ClusterSpec spec, ISteps steps)
+    private void WarnOfNetwork(ClusterSpec spec, ISteps steps)
     {
         if (Cluster.Bgp is not null && !spec.HasBgp)
             steps.Warn("not applied: bgp needs a router, which a cluster has with --routed-zones");
+        if (Cluster.WireGuard == WireGuardStage.Require && !spec.RunsContainers)
+            steps.Warn("not applied: networks.encryption, since pods are hollow");
     }
 
     /// <summary>The registries' settings, the BGP passwords and the patches, before a host starts.</summary>

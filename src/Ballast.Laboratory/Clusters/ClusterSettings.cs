@@ -71,6 +71,7 @@ public static class ClusterSettings
                         .. spec.Fronts.Select(f => f.Name).Union(spec.Endpoints?.FormerFronts ?? []).Union(spec.Described.CertSans),
                     ],
                     KeyAlgorithm = spec.KeyAlgorithm,
+                    WireGuard = spec.RunsContainers ? spec.Described.WireGuard : null,
                 },
                 (configuration, further) => configuration.With(further.Key, further.Value)
             );

@@ -4,12 +4,14 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
+using Ballast.Admin.Phases.Preflight;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Setup.Rendering;
 using Ballast.Client;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.Laboratory.Network;
 
 namespace Ballast.Laboratory.Clusters;
@@ -56,6 +58,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
                         "etcd-client",
                         .. spec.LoadBalancer == LoadBalancerKind.Haproxy ? HAProxyFront.Packages : [],
                         .. spec.HasBgp ? MachinePackages.ForBgp : [],
+                        .. await WireGuardPackagesAsync(spec, token),
                     ],
                     token
                 );
@@ -140,6 +143,11 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             RefuseToDeleteVolumes(host);
         return scaled;
     }
+
+    private static async Task<IReadOnlyList<string>> WireGuardPackagesAsync(ClusterSpec spec, CancellationToken cancel) =>
+        spec.Configuration.WireGuard != WireGuardStage.Require ? []
+        : await WireGuardCheck.HasModuleAsync(cancel) ? MachinePackages.ForWireGuard
+        : [.. MachinePackages.ForWireGuard, WireGuardCheck.Userspace];
 
     private ClusterPhases PhasesOf(ClusterSpec spec) => new(spec, spec.Hosts, directory, program, steps, time);
 

@@ -286,6 +286,14 @@ groups:
           summary: "{{ $labels.instance }} does not forward the traffic of its pods."
           runbook_url: runbooks/node-failing.md#podnetworkfailing
 
+      - alert: BallastWireGuardTunnelDown
+        expr: kubeproxy_wireguard_tunnel_down == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no working tunnel to {{ $labels.peer }}, so their pods cannot reach each other."
+          runbook_url: runbooks/node-failing.md#wireguarddown
+
       - alert: BallastPodSyncFailing
         expr: ballast_pod_sync_failing == 1
         for: 5m

@@ -12,7 +12,7 @@ internal sealed class KernelException(string message) : Exception(message)
     public static KernelException OfNetlink(int error) => new($"netlink: {Marshal.GetPInvokeErrorMessage(error)}");
 }
 
-/// <summary>Runs <c>nft</c>, <c>ip</c>, <c>bridge</c>, <c>iptables</c> and <c>conntrack</c>.</summary>
+/// <summary>Runs <c>nft</c>, <c>ip</c>, <c>bridge</c>, <c>iptables</c>, <c>wg</c> and <c>conntrack</c>.</summary>
 /// <param name="prefix">Goes before each command, to run it in another network namespace.</param>
 internal sealed class NetworkTools(params string[] prefix)
 {
@@ -34,12 +34,12 @@ internal sealed class NetworkTools(params string[] prefix)
 
     /// <returns>What the program printed.</returns>
     /// <exception cref="KernelException">It failed. If it timed out, its change may have been made.</exception>
-    public async Task<string> RunAsync(string[] command, CancellationToken cancel)
+    public async Task<string> RunAsync(string[] command, CancellationToken cancel, string input = "")
     {
         string[] line = [.. prefix, Locate(command[0]), .. command[1..]];
         try
         {
-            var result = await new ProcessSpec(line[0], line[1..]).RunAsync(cancel);
+            var result = await new ProcessSpec(line[0], line[1..]) { Input = input }.RunAsync(cancel);
             var said = result.Error.Trim().ReplaceLineEndings(" ");
             return result.ExitCode == 0 ? result.Output : throw new KernelException($"{command[0]}: {said[..Math.Min(said.Length, 500)]}");
         }

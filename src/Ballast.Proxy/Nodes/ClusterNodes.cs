@@ -2,6 +2,7 @@ using System.Net;
 using Ballast.Client;
 using Ballast.Client.Informers;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.Proxy.Kernel;
 using k8s.Models;
 
@@ -32,7 +33,7 @@ internal sealed class ClusterNodes(SharedInformerFactory informers, string ownNa
 
     public Task WaitForSyncAsync(CancellationToken cancel) => Task.WhenAll(_own.WaitForSyncAsync(cancel), _all.WaitForSyncAsync(cancel));
 
-    /// <summary>Calls back when a node comes or goes, or when its addresses, pod ranges or the labels below change.</summary>
+    /// <summary>Calls back when a node comes or goes, or its addresses, pod ranges, WireGuard key or the labels below change.</summary>
     public void OnChange(Action changed)
     {
         OnChange(_own, changed);
@@ -51,6 +52,7 @@ internal sealed class ClusterNodes(SharedInformerFactory informers, string ownNa
                     || ZoneOf(was) != ZoneOf(now)
                     || WantsTunnel(was) != WantsTunnel(now)
                     || IsExcluded(was) != IsExcluded(now)
+                    || was.GetAnnotation(WireGuardApi.PublicKeyAnnotation) != now.GetAnnotation(WireGuardApi.PublicKeyAnnotation)
                 )
                     changed();
             },

@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.PodEncryption;
 using k8s.Models;
 
 namespace Ballast.Proxy.Nodes;
@@ -17,9 +18,18 @@ internal sealed class PodNetworkCondition(NodeCondition condition)
     public Task ReportAsync(IReadOnlyList<BrokenRoute> broken, CancellationToken cancel)
     {
         var dropped = broken.Where(path => !path.ReachesGateway).ToList();
-        var tunnelled = dropped.FindAll(path => path.Route.IsTunnelled);
+        var tunnelled = dropped.FindAll(path => path.Route.Way == PodWay.Vxlan);
+        var encrypted = dropped.FindAll(path => path.Route.Way == PodWay.WireGuard);
+        ProxyMetrics.TunnelsDown([.. encrypted.Select(path => path.Route.Node.Name())]);
         var (reason, message) =
-            tunnelled.Count > 0 ? ("VXLANDropped", $"{Unreached(tunnelled)} through VXLAN: allow UDP port {Tunnel.Port} between the nodes")
+            encrypted.Count > 0
+                ? (
+                    "WireGuardDown",
+                    $"{Unreached(encrypted)} through WireGuard: allow UDP port {WireGuardApi.Port} between the nodes, "
+                        + "and see that each has a kube-proxy that reaches the API"
+                )
+            : tunnelled.Count > 0
+                ? ("VXLANDropped", $"{Unreached(tunnelled)} through VXLAN: allow UDP port {Tunnel.Port} between the nodes")
             : dropped.Count > 0
                 ? ("PodAddressesDropped", $"{Unreached(dropped)} on their link: label the nodes {ClusterNodes.TunnelLabel}=vxlan")
             : broken.Count > 0
@@ -28,10 +38,13 @@ internal sealed class PodNetworkCondition(NodeCondition condition)
         return condition.ReportAsync(broken.Count > 0, reason, message, cancel);
     }
 
-    private static string Unreached(IEnumerable<BrokenRoute> broken)
+    public static string Some(IEnumerable<string> nodes)
     {
-        var names = broken.Select(path => path.Route.Node.Name()).Distinct().Order(StringComparer.Ordinal).ToList();
+        var names = nodes.Distinct().Order(StringComparer.Ordinal).ToList();
         var more = names.Count > MostNames ? $" and {names.Count - MostNames} more" : "";
-        return $"cannot reach the pods of {string.Join(", ", names.Take(MostNames))}{more}";
+        return $"{string.Join(", ", names.Take(MostNames))}{more}";
     }
+
+    private static string Unreached(IEnumerable<BrokenRoute> broken) =>
+        $"cannot reach the pods of {Some(broken.Select(path => path.Route.Node.Name()))}";
 }

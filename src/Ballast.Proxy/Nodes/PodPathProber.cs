@@ -6,7 +6,7 @@ namespace Ballast.Proxy.Nodes;
 
 /// <summary>
 /// Finds the nodes that answer at their own address, but not at the one that they have among their pods. Something in between then drops
-/// VXLAN, or packets with pod addresses. Also finds those whose <see cref="ProbePod"/> is out of reach of the one here.
+/// a tunnel, or packets with pod addresses. Also finds those whose <see cref="ProbePod"/> is out of reach of the one here.
 /// </summary>
 internal sealed class PodPathProber(
     ProxyOptions options,
@@ -55,7 +55,7 @@ internal sealed class PodPathProber(
     /// <summary>A tunnel always has that address. A bridge gets it with the node's first pod, and other plugins have no bridge.</summary>
     private bool HasGateway(PodRoute route) =>
         route.Node.Status?.NodeInfo?.ContainerRuntimeVersion?.StartsWith("hollow:", StringComparison.Ordinal) != true
-        && (route.IsTunnelled || BothHavePods(route));
+        && (route.Way != PodWay.Direct || BothHavePods(route));
 
     private bool BothHavePods(PodRoute route) =>
         routes.Bridge is not null && catalog.ReadyAddressesOn(route.Node.Metadata.Name).Any(route.Range.Contains);

@@ -3,14 +3,22 @@ using k8s.Models;
 
 namespace Ballast.Proxy.Nodes;
 
+internal enum PodWay
+{
+    Direct,
+    Vxlan,
+    WireGuard,
+}
+
 /// <summary>The way to one pod range of another node.</summary>
 /// <param name="Node">That node.</param>
 /// <param name="Range">Its range.</param>
 /// <param name="Address">The node's address: the next hop, or the far end of the tunnel.</param>
-/// <param name="IsTunnelled">Whether packets travel in VXLAN.</param>
-internal sealed record PodRoute(V1Node Node, IPNetwork Range, IPAddress Address, bool IsTunnelled)
+/// <param name="Way">How packets travel.</param>
+/// <param name="Source">The address with which this node appears there; null if it has none to choose.</param>
+internal sealed record PodRoute(V1Node Node, IPNetwork Range, IPAddress Address, PodWay Way, IPAddress? Source)
 {
-    public IPAddress NextHop => IsTunnelled ? Tunnel.NextHopOf(this) : Address;
+    public IPAddress NextHop => Way == PodWay.Vxlan ? Tunnel.NextHopOf(this) : Address;
 
     /// <summary>The first address of a range, which no pod gets: the node has it on the pods' bridge, and on the tunnel.</summary>
     public static IPAddress GatewayOf(IPNetwork range)

@@ -1,30 +1,30 @@
 using System.Net;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.PodEncryption;
 using Ballast.ComponentBase.Supervision;
 using Ballast.Proxy.Kernel;
+using Ballast.Proxy.WireGuard;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.Proxy.Nodes;
 
-/// <summary>Routes each other node's pod range to that node. It goes directly on a shared link, or else through the tunnel.</summary>
+/// <summary>Routes each other node's pod range to that node. It goes directly on a shared link, in VXLAN, or in WireGuard.</summary>
 internal sealed class PodRoutes
 {
     /// <summary>Marks the routes as ours. No routing daemon has this number.</summary>
     public const string Protocol = "178";
 
-    /// <summary>Worse than the kernel's defaults, so that the routes of Flannel or Calico win.</summary>
-    private const int Metric = 2048;
-
-    private readonly IReadOnlyList<IPNetwork> _clusterCidrs;
+    private readonly ProxyOptions _options;
+    private readonly WireGuardMesh _mesh;
     private readonly ClusterNodes _nodes;
     private readonly NetworkTools _tools;
     private readonly SyncLoop _loop;
     private readonly ILogger _log;
     private readonly Repairs _repairs;
     private readonly NftTable _tunnelTable;
-    private bool _mayHaveTunnel = true;
+    private readonly TaskCompletionSource _safe = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _hasFailed;
     private volatile int _tunnelIndex;
     private volatile Underlay? _underlay;
@@ -32,12 +32,21 @@ internal sealed class PodRoutes
     /// <summary>What the last sync has set up, if it succeeded. To set up the same again is a repair.</summary>
     private string[]? _complete;
 
-    public PodRoutes(ProxyOptions options, ClusterNodes nodes, NetworkTools tools, Repairs repairs, ComponentContext context)
+    public PodRoutes(
+        ProxyOptions options,
+        ClusterNodes nodes,
+        WireGuardMesh mesh,
+        NetworkTools tools,
+        Repairs repairs,
+        ComponentContext context
+    )
     {
-        (_clusterCidrs, _nodes, _tools, _log) = (options.ClusterCidrs, nodes, tools, context.Logs.CreateLogger<PodRoutes>());
+        (_options, _mesh, _nodes, _tools, _log) = (options, mesh, nodes, tools, context.Logs.CreateLogger<PodRoutes>());
         (_repairs, _tunnelTable) = (repairs, new(TunnelRules.Table, tools, repairs));
         _loop = new("pod routes", TimeSpan.FromMilliseconds(100), options.SyncPeriod, context);
         nodes.OnChange(_loop.Request);
+        if (options.PodRoutes)
+            mesh.Stages.OnChange(_loop.Request);
     }
 
     /// <summary>The routes of the last sync.</summary>
@@ -59,79 +68,97 @@ internal sealed class PodRoutes
     /// <inheritdoc cref="Underlay.MtuTo"/>
     public int MtuTo(IPAddress node) => Math.Min(_underlay?.MtuTo(node) ?? NodeMtu.Ethernet, NodeMtu.Most);
 
+    /// <summary>Ends when nothing that has to be encrypted can leave in the clear.</summary>
+    public Task WaitUntilSafeAsync(CancellationToken cancel) => _safe.Task.WaitAsync(cancel);
+
     public async Task RunAsync(CancellationToken cancel)
     {
-        await _nodes.WaitForSyncAsync(cancel);
+        await _mesh.WaitForSyncAsync(cancel);
+        if (_mesh.Stages.Current < WireGuardStage.Send)
+            _safe.TrySetResult();
         using var changes = _tools.Inside(() => new RouteChanges());
         await Supervisor.RunAsync(
             [
                 stop => _loop.RunAsync((_, token) => SyncAsync(token), stop),
                 stop => _repairs.WatchAsync("the pod routes", Look, stop),
                 stop => _tunnelTable.WatchAsync(_loop.Request, stop),
+                stop => _repairs.WatchAsync("the WireGuard key", _mesh.PublishAsync, stop),
             ],
             cancel
         );
 
         Task Look(CancellationToken _)
         {
-            if (changes.Any(_tunnelIndex))
+            if (changes.Any(_tunnelIndex) || _mesh.IsAwaited)
                 _loop.Request();
+            _mesh.KeepSettings();
             return Task.CompletedTask;
         }
     }
 
-    /// <summary>Makes these our only routes. One that the kernel refuses does not hold up the others.</summary>
-    /// <returns>Whether any had to be added or deleted.</returns>
-    /// <exception cref="KernelException">At least one was refused.</exception>
-    public static async Task<bool> SetAsync(NetworkTools tools, IReadOnlyList<PodRoute> routes, CancellationToken cancel)
-    {
-        // With "table all", ip lists both families.
-        var listed = await tools.RunAsync(["ip", "-oneline", "route", "show", "table", "all", "proto", Protocol], cancel);
-        var present = listed
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(line => string.Join(' ', line.Split(' ').Take(3)))
-            .ToList();
-        var wanted = routes.ToDictionary(route => $"{route.Range} via {route.NextHop}");
-        string[] changes =
-        [
-            .. present.Except(wanted.Keys).Select(route => $"route delete {route} proto {Protocol}"),
-            .. from route in wanted.Keys.Except(present)
-            let device = wanted[route].IsTunnelled ? $"dev {Tunnel.Device} onlink" : ""
-            select $"route replace {route} {device} proto {Protocol} metric {Metric}",
-        ];
-        await tools.BatchAsync("ip", changes, cancel);
-        return changes.Length > 0;
-    }
-
     private async Task SyncAsync(CancellationToken cancel)
     {
-        var (own, underlay) = (_nodes.Own, await Underlay.ReadAsync(_tools, cancel));
-        var routes = Ranges(own).Select(other => RouteTo(other.Node, other.Range, own, underlay)).OfType<PodRoute>().ToList();
-        var ranges = ClusterNodes.PodRangesOf(own).ToList();
+        var underlay = await Underlay.ReadAsync(_tools, cancel);
+        var network = new NodeNetwork(_options.ClusterCidrs, _nodes.Own, _nodes.Others, underlay, _mesh.Stages.Current, _log);
+        var (vxlan, bridge) = (Tunnel.Of(network), PodBridge.Of(network.OwnRanges, underlay));
         string[] wanted =
         [
-            $"{TunnelEndOf(own)} {ClusterNodes.MtuOf(own)} {string.Join(' ', ranges)}",
-            .. routes.Select(r => $"{r.Range} {r.Address} {r.NextHop}"),
+            $"{network.Stage} {network.TunnelEndOf(network.Own)} {ClusterNodes.MtuOf(network.Own)} {string.Join(' ', network.OwnRanges)}",
+            .. network.Routes.Select(r => $"{r.Range} {r.Address} {r.NextHop} {r.Source}"),
         ];
-        var tunnel = await TryAsync("The tunnel to nodes on other links is not complete", SetTunnelAsync(own, routes, underlay, cancel));
-        var direct = await TryAsync("Not every node's pods can be routed to", SetAsync(_tools, routes, cancel));
-        var bridge = PodBridge.Of(ranges, underlay);
+
+        // First, so that the port of VXLAN is never open to all.
+        var rules = await TryAsync("The rules for the traffic between nodes cannot be written", SetRulesAsync(network, vxlan, cancel));
+        var tunnel =
+            vxlan is null || rules.Failure is not null
+                ? default
+                : await TryAsync("The tunnel to nodes on other links is not complete", vxlan.SetAsync(_tools, cancel));
+        var mesh = await TryAsync("WireGuard cannot be set up", _mesh.SetAsync(network, cancel));
+        var routes = await TryAsync(
+            "Not every node's pods can be routed to",
+            RouteTable.SetAsync(_tools, network.Routes, _mesh.Device, cancel)
+        );
+        if (vxlan is null && rules.Failure is null)
+            tunnel = await TryAsync("The tunnel to nodes on other links cannot be removed", RemoveTunnelAsync(underlay, cancel));
         var local = bridge is null
             ? default
             : await TryAsync("This node's pods cannot be routed to", bridge.RestoreRoutesAsync(underlay, _tools, cancel));
+
         if (_complete?.SequenceEqual(wanted) == true)
-            ReportRepairs(tunnel.HasChanged, direct.HasChanged || local.HasChanged);
-        Conclude(tunnel.Failure ?? direct.Failure ?? local.Failure, wanted);
-        _underlay = underlay;
-        (Current, Bridge, _tunnelIndex) = (routes, bridge, (int?)underlay.Interface(Tunnel.Device)?["ifindex"] ?? 0);
-        var uplinks = ClusterNodes.AddressesOf(own).Select(address => (string?)underlay.HolderOf(address)?["ifname"]);
-        Interfaces = [.. uplinks.Append(bridge?.Name).Append(Tunnel.Device).OfType<string>().Distinct()];
+            ReportRepairs(
+                tunnel.HasChanged ? Tunnel.Device
+                    : mesh.HasChanged ? _mesh.Device
+                    : null,
+                routes.HasChanged || local.HasChanged
+            );
+        var failure = rules.Failure ?? tunnel.Failure ?? mesh.Failure ?? routes.Failure ?? local.Failure;
+        Conclude(failure, wanted);
+        _mesh.Report(network, failure);
+        Remember(network, bridge);
     }
 
-    private void ReportRepairs(bool tunnel, bool routes)
+    private async Task<bool> SetRulesAsync(NodeNetwork network, Tunnel? vxlan, CancellationToken cancel)
     {
-        if (tunnel)
-            _repairs.Report("tunnel", $"The tunnel {Tunnel.Device} was deleted or changed: set it up again");
+        _tunnelTable.Declare(this, [.. SourceRules.Of(network, _options.MasqueradeBit), .. _mesh.Rules(network)]);
+        if (vxlan is not null)
+            _tunnelTable.Declare(Tunnel.Device, vxlan.Rules);
+        await _tunnelTable.CommitAsync(cancel);
+        _safe.TrySetResult();
+        return false;
+    }
+
+    private void Remember(NodeNetwork network, PodBridge? bridge)
+    {
+        var underlay = _underlay = network.Underlay;
+        (Current, Bridge, _tunnelIndex) = (network.Routes, bridge, (int?)underlay.Interface(Tunnel.Device)?["ifindex"] ?? 0);
+        var uplinks = ClusterNodes.AddressesOf(network.Own).Select(address => (string?)underlay.HolderOf(address)?["ifname"]);
+        Interfaces = [.. uplinks.Concat([bridge?.Name, Tunnel.Device, _mesh.Device]).OfType<string>().Distinct()];
+    }
+
+    private void ReportRepairs(string? tunnel, bool routes)
+    {
+        if (tunnel is not null)
+            _repairs.Report("tunnel", $"The tunnel {tunnel} was deleted or changed: set it up again");
         if (routes)
             _repairs.Report("routes", "Routes to pods were deleted or changed: set them again");
     }
@@ -158,75 +185,12 @@ internal sealed class PodRoutes
         }
     }
 
-    private async Task<bool> SetTunnelAsync(V1Node? own, List<PodRoute> routes, Underlay underlay, CancellationToken cancel)
+    /// <summary>Only once no route leads through it. Its port stays closed until it is gone.</summary>
+    private async Task<bool> RemoveTunnelAsync(Underlay underlay, CancellationToken cancel)
     {
-        if (routes.FindAll(route => route.IsTunnelled) is [_, ..] tunnelled)
-        {
-            _mayHaveTunnel = true;
-            var ranges = ClusterNodes.PodRangesOf(own).ToList();
-            return await new Tunnel(TunnelEndOf(own)!, ranges, tunnelled) { StatedMtu = ClusterNodes.MtuOf(own) }.SetAsync(
-                _tunnelTable,
-                _clusterCidrs,
-                underlay,
-                _tools,
-                cancel
-            );
-        }
-        if (_mayHaveTunnel)
-            await Tunnel.RemoveAsync(_tunnelTable, underlay, _tools, cancel);
-        _mayHaveTunnel = false;
+        await Tunnel.RemoveAsync(underlay, _tools, cancel);
+        _tunnelTable.Declare(Tunnel.Device, []);
+        await _tunnelTable.CommitAsync(cancel);
         return false;
     }
-
-    /// <summary>Both nodes must come to the same choice, so each condition is one that holds for both or for neither.</summary>
-    private PodRoute? RouteTo(V1Node node, IPNetwork range, V1Node? own, Underlay underlay)
-    {
-        var family = IPFamily.Of(range.BaseAddress);
-        var neighbour = ClusterNodes.AddressesOf(node).Where(family.Has).FirstOrDefault(underlay.IsOnLink);
-        var direct = neighbour is null ? null : new PodRoute(node, range, neighbour, IsTunnelled: false);
-        if (TunnelEndOf(own) is null || TunnelEndOf(node) is not { } end || !ClusterNodes.PodRangesOf(own).Any(family.Has))
-            return direct;
-        var isTunnelWanted = ClusterNodes.WantsTunnel(own) || ClusterNodes.WantsTunnel(node);
-        if (direct is not null && ClusterNodes.AddressesOf(own).Any(family.Has) && !isTunnelWanted)
-            return direct;
-        if (underlay.Reaches(end))
-            return new(node, range, end, IsTunnelled: true);
-        _log.LogWarning("No route to {Range} of {Node}: this node has no route to {Address}", range, node.Name(), end);
-        return null;
-    }
-
-    /// <summary>The tunnel runs between the nodes' addresses of the cluster's first IP family.</summary>
-    private IPAddress? TunnelEndOf(V1Node? node) =>
-        ClusterNodes.AddressesOf(node).FirstOrDefault(IPFamily.Of(_clusterCidrs[0].BaseAddress).Has);
-
-    /// <summary>A node can register with any range. It gets neither addresses outside the cluster's nor those of an older node.</summary>
-    private IEnumerable<(V1Node Node, IPNetwork Range)> Ranges(V1Node? own)
-    {
-        var taken = ClusterNodes.PodRangesOf(own).ToHashSet();
-        var lengths = taken.Select(range => range.PrefixLength).ToHashSet();
-        foreach (var node in _nodes.Others.OrderBy(n => n.CreationTimestamp()).ThenBy(n => n.Name(), StringComparer.Ordinal))
-        {
-            foreach (var range in ClusterNodes.PodRangesOf(node))
-            {
-                if (
-                    !_clusterCidrs.Any(all => Covers(all, range))
-                    || lengths.Any(length => length <= range.PrefixLength && taken.Contains(new(range.BaseAddress, length)))
-                )
-                {
-                    _log.LogWarning(
-                        "No route to {Range} of {Node}: it is outside --cluster-cidr, or another node has it",
-                        range,
-                        node.Name()
-                    );
-                    continue;
-                }
-                taken.Add(range);
-                lengths.Add(range.PrefixLength);
-                yield return (node, range);
-            }
-        }
-    }
-
-    private static bool Covers(IPNetwork outer, IPNetwork inner) =>
-        outer.PrefixLength <= inner.PrefixLength && outer.Contains(inner.BaseAddress);
 }

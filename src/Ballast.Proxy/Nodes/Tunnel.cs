@@ -15,9 +15,9 @@ namespace Ballast.Proxy.Nodes;
 /// </code>
 /// </remarks>
 /// <param name="local">This node's address between the nodes.</param>
-/// <param name="ownRanges">Its pod ranges.</param>
+/// <param name="network">The nodes, and what is between them.</param>
 /// <param name="routes">The routes through the tunnel; at least one.</param>
-internal sealed class Tunnel(IPAddress local, IReadOnlyList<IPNetwork> ownRanges, IReadOnlyList<PodRoute> routes)
+internal sealed class Tunnel(IPAddress local, NodeNetwork network, IReadOnlyList<PodRoute> routes)
 {
     public const string Device = "ballast.vxlan";
     public const int Port = 4789;
@@ -25,18 +25,17 @@ internal sealed class Tunnel(IPAddress local, IReadOnlyList<IPNetwork> ownRanges
     /// <summary>Not that of Flannel (1) or Calico (4096).</summary>
     public const int Vni = 178;
 
-    private const int LeastIPv6Mtu = 1280;
+    private const int UdpVxlanAndEthernet = 8 + 8 + 14;
 
-    /// <summary>Of the network below it, by this node's label.</summary>
-    public int? StatedMtu { get; init; }
+    public IEnumerable<NftObject> Rules => TunnelRules.Of(local, Peers, network.ClusterCidrs);
 
     private IEnumerable<IPAddress> Peers => routes.Select(route => route.Address).Distinct();
 
-    /// <summary>
-    /// The node itself uses these towards the pods behind the tunnel. The answer to its usual address would take the network in between,
-    /// which knows no pod addresses.
-    /// </summary>
-    private IEnumerable<IPAddress> Addresses => ownRanges.Select(PodRoute.GatewayOf);
+    /// <summary>Null if no route needs it.</summary>
+    public static Tunnel? Of(NodeNetwork network) =>
+        network.Routes.Where(route => route.Way == PodWay.Vxlan).ToList() is [_, ..] routes
+            ? new(network.TunnelEndOf(network.Own)!, network, routes)
+            : null;
 
     /// <summary>No packet goes to this address. It only leads the kernel to the node's MAC address.</summary>
     public static IPAddress NextHopOf(PodRoute route) =>
@@ -45,18 +44,9 @@ internal sealed class Tunnel(IPAddress local, IReadOnlyList<IPNetwork> ownRanges
     /// <summary>Creates or repairs the tunnel. What is right already stays, so that traffic goes on.</summary>
     /// <returns>Whether its interface or its neighbours had to be changed.</returns>
     /// <exception cref="KernelException">The kernel refused a part of it.</exception>
-    public async Task<bool> SetAsync(
-        NftTable table,
-        IReadOnlyList<IPNetwork> clusterCidrs,
-        Underlay underlay,
-        NetworkTools tools,
-        CancellationToken cancel
-    )
+    public async Task<bool> SetAsync(NetworkTools tools, CancellationToken cancel)
     {
-        // First, so that the port is never open to all.
-        table.Declare(Device, TunnelRules.Of(local, Peers, clusterCidrs));
-        await table.CommitAsync(cancel);
-        var device = DeviceChanges(underlay).ToList();
+        var device = DeviceChanges().ToList();
         await tools.BatchAsync("ip", device, cancel);
 
         var known = await tools.ListAsync("ip", $"neighbour show dev {Device} nud permanent", cancel);
@@ -77,16 +67,15 @@ internal sealed class Tunnel(IPAddress local, IReadOnlyList<IPNetwork> ownRanges
     }
 
     /// <summary>Removes the tunnel, if there is one.</summary>
-    public static async Task RemoveAsync(NftTable table, Underlay underlay, NetworkTools tools, CancellationToken cancel)
+    public static async Task RemoveAsync(Underlay underlay, NetworkTools tools, CancellationToken cancel)
     {
         if (underlay.Interface(Device) is not null)
             await tools.RunAsync(["ip", "link", "delete", Device], cancel);
-        await table.DeleteAsync(cancel);
     }
 
-    private IEnumerable<string> DeviceChanges(Underlay underlay)
+    private IEnumerable<string> DeviceChanges()
     {
-        var (device, mtu) = (underlay.Interface(Device), Mtu(underlay));
+        var device = network.Underlay.Interface(Device);
         if (device is not null && !CanStay(device))
         {
             yield return $"link delete {Device}";
@@ -94,24 +83,13 @@ internal sealed class Tunnel(IPAddress local, IReadOnlyList<IPNetwork> ownRanges
         }
         if (device is null)
             yield return $"link add {Device} address {MacOf(local)} type vxlan id {Vni} local {local} dstport {Port} nolearning";
-        if ((int?)device?["mtu"] != mtu || !device["flags"]!.AsArray().GetValues<string>().Contains("UP"))
-            yield return $"link set {Device} mtu {mtu} up";
-        foreach (var address in Addresses.Except(Underlay.AddressesOf(device)))
-            yield return $"address replace {address} dev {Device}{(IPFamily.V6.Has(address) ? " nodad" : "")}";
+        foreach (var change in TunnelLink.Changes(Device, device, network.TunnelMtu(Peers, UdpVxlanAndEthernet), network.Gateways))
+            yield return change;
     }
 
     /// <summary>Not after the node has got another address, or other ranges.</summary>
     private bool CanStay(JsonNode device) =>
-        (string?)device["address"] == MacOf(local) && !Underlay.AddressesOf(device).Except(Addresses).Any();
-
-    /// <summary>Below 1280 the kernel would take IPv6 off the device. It splits the outer packets then.</summary>
-    private int Mtu(Underlay underlay)
-    {
-        const int UdpVxlanAndEthernet = 8 + 8 + 14;
-        var room =
-            Math.Min(Peers.Min(underlay.MtuTo), StatedMtu ?? int.MaxValue) - (IPFamily.V4.Has(local) ? 20 : 40) - UdpVxlanAndEthernet;
-        return Math.Clamp(room, ownRanges.Any(IPFamily.V6.Has) ? LeastIPv6Mtu : 0, ushort.MaxValue);
-    }
+        (string?)device["address"] == MacOf(local) && !Underlay.AddressesOf(device).Except(network.Gateways).Any();
 
     private static List<string> Changes(IEnumerable<string> present, IEnumerable<string> wanted, Func<string, string, string> command)
     {

@@ -6,13 +6,17 @@ namespace Ballast.Proxy.Nodes;
 /// <summary>The nftables objects that go with the <see cref="Tunnel"/>.</summary>
 internal static class TunnelRules
 {
+    /// <summary>All rules of <see cref="PodRoutes"/> are in it, so that an older build removes them.</summary>
     public const string Table = "kube-proxy-tunnel";
+
+    /// <summary>Pods keep their MTU. This way TCP fits from its first packet, even if a client ignores "packet too big".</summary>
+    public const string ClampMssTo = "tcp flags & syn == syn tcp option maxseg size set";
 
     /// <summary>The VNI follows the UDP header and four bytes of flags. Another plugin's VXLAN on this port is left alone.</summary>
     private static readonly string IsOurs = $"udp dport {Tunnel.Port} @th,96,24 {Tunnel.Vni}";
 
     public static IEnumerable<NftObject> Of(IPAddress local, IEnumerable<IPAddress> peers, IEnumerable<IPNetwork> clusterCidrs) =>
-        [.. OnlyNodesMaySend(local, peers), .. clusterCidrs.SelectMany(ForPodTraffic)];
+        [.. OnlyNodesMaySend(local, peers), .. clusterCidrs.Select(Clamp)];
 
     /// <summary>Whoever can send into the tunnel chooses the source address inside, and network policies trust that.</summary>
     private static IEnumerable<NftObject> OnlyNodesMaySend(IPAddress local, IEnumerable<IPAddress> peers)
@@ -27,18 +31,9 @@ internal static class TunnelRules
         yield return new NftChain(ip, "forward", $"{IsOurs} {ip} daddr @peers drop") { Hook = "filter hook forward priority -10" };
     }
 
-    private static IEnumerable<NftObject> ForPodTraffic(IPNetwork pods)
-    {
-        var (ip, leaves) = (IPFamily.Of(pods.BaseAddress), $"oifname \"{Tunnel.Device}\"");
-        // Pods keep the MTU of their bridge. This way TCP fits from its first packet, even if a client ignores "packet too big".
-        yield return new NftChain(ip, "clamp", $"{leaves} tcp flags & syn == syn tcp option maxseg size set rt mtu")
+    private static NftChain Clamp(IPNetwork pods) =>
+        new(IPFamily.Of(pods.BaseAddress), "clamp", $"oifname \"{Tunnel.Device}\" {ClampMssTo} rt mtu")
         {
             Hook = "filter hook forward priority -150",
         };
-        // Only an answer to the pod range comes back through the tunnel.
-        yield return new NftChain(ip, "postrouting", $"{leaves} {ip} saddr != {pods.InRule} masquerade fully-random")
-        {
-            Hook = "nat hook postrouting priority 101",
-        };
-    }
 }

@@ -10,8 +10,16 @@ internal sealed class Underlay
 {
     private readonly List<JsonNode> _interfaces;
     private readonly List<Route> _routes;
+    private readonly ILookup<IPAddress, JsonNode> _holders;
 
-    private Underlay(List<JsonNode> interfaces, List<Route> routes) => (_interfaces, _routes) = (interfaces, routes);
+    private Underlay(List<JsonNode> interfaces, List<Route> routes)
+    {
+        (_interfaces, _routes) = (interfaces, routes);
+        _holders = interfaces
+            .Where(link => !HasPrefix(link, TunnelLink.Prefix))
+            .SelectMany(AddressesOf, (link, address) => (link, address))
+            .ToLookup(held => held.address, held => held.link);
+    }
 
     /// <exception cref="KernelException">The kernel could not be asked.</exception>
     public static async Task<Underlay> ReadAsync(NetworkTools tools, CancellationToken cancel)
@@ -28,9 +36,16 @@ internal sealed class Underlay
     /// <summary>What <c>ip address</c> says of an interface; null if there is none.</summary>
     public JsonNode? Interface(string name) => _interfaces.Find(link => (string?)link["ifname"] == name);
 
-    /// <summary>The interface other than the tunnel that has this address; null if there is none.</summary>
-    public JsonNode? HolderOf(IPAddress address) =>
-        _interfaces.Find(link => (string?)link["ifname"] != Tunnel.Device && AddressesOf(link).Contains(address));
+    public JsonNode? InterfaceWithPrefix(string prefix) => _interfaces.Find(link => HasPrefix(link, prefix));
+
+    /// <summary>The interface other than our tunnels that has this address; null if there is none.</summary>
+    public JsonNode? HolderOf(IPAddress address) => _holders[address].FirstOrDefault();
+
+    /// <summary>Where another program routes one of these ranges, or a part of one; null if none does.</summary>
+    public string? DeviceOfRouteWithin(IEnumerable<IPNetwork> ranges) =>
+        _routes
+            .Find(route => ranges.Any(range => route.Range.PrefixLength >= range.PrefixLength && range.Contains(route.Range.BaseAddress)))
+            ?.Device;
 
     public bool Reaches(IPAddress address) => _routes.Exists(route => route.Range.Contains(address));
 
@@ -48,6 +63,9 @@ internal sealed class Underlay
 
     public static IEnumerable<IPAddress> AddressesOf(JsonNode? link) =>
         Parsed.Addresses(link?["addr_info"]?.AsArray().Select(address => (string?)address?["local"])).Where(a => !a.IsIPv6LinkLocal);
+
+    private static bool HasPrefix(JsonNode link, string prefix) =>
+        ((string?)link["ifname"])?.StartsWith(prefix, StringComparison.Ordinal) == true;
 
     private sealed record Route(IPNetwork Range, string Device, bool HasGateway, int? Mtu)
     {

@@ -276,13 +276,13 @@ internal sealed class ServiceProxy
     {
         WatchInterfaces();
         var own = _interfaces.List().ToList();
-        var api = _catalog.Services.Store.Get(Api) is { } service ? _catalog.SlicesOf(service) : [];
+
         return new()
         {
             ClusterRanges = [.. _options.ClusterCidrs, .. ServiceRanges],
             Nodes = [.. _nodes.AllAddresses(), .. own.Select(a => a.Address)],
             Links = [.. own.Select(a => new IPNetwork(a.Address, a.PrefixLength))],
-            ApiPorts = [.. api.SelectMany(slice => slice.Ports ?? []).Select(port => port.Port).OfType<int>()],
+            ApiPorts = [.. _catalog.ApiPorts],
         };
     }
 

@@ -70,6 +70,7 @@ internal sealed class SampleFiles : IDisposable
             [nameof(Planner)] = "hosts networks.mtu packages encryptSecrets",
             [nameof(EndpointPlanner)] = "virtualAddress controlPlaneEndpoint",
             [nameof(BgpPlanner)] = "bgp",
+            [nameof(WireGuardPlanner)] = "networks.encryption",
             [nameof(BackupPlanner)] = "backups",
             [nameof(MonitoringPlanner)] = "monitoring",
             [nameof(AddOnPlanner)] = "manifests charts images ingress",

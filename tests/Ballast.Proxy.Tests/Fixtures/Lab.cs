@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Services;
+using Ballast.Proxy.WireGuard;
 using Ballast.Testing;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
@@ -36,6 +37,8 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
 
     /// <summary>What the proxies tell each other. Their own servers are not in the nodes' namespaces.</summary>
     internal bool HasProbePods { get; set; }
+
+    internal int TunnelMtu { get; set; } = int.MaxValue;
 
     internal int PathMtu { get; set; } = int.MaxValue;
 
@@ -75,6 +78,8 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         await this["outside"].IpAsync("route add 203.0.113.0/24 via 192.168.0.1");
         if (SecondSubnet != 0)
             await AddRouterAsync(this["outside"]);
+        // A router would hold all that it forwards to an MTU that it has learned as a client.
+        await PlugAsync(Add("client"), this["outside"], "192.168.0.", "fd00::", 101, gateway: 100);
         await AddNodeAsync(1, 0, "a", "b");
         await AddNodeAsync(2, SecondSubnet, "c");
         await Api.PutAsync<V1ServiceCIDR>("kubernetes", "spec: {cidrs: [10.96.0.0/16, 'fd02::/112']}", ns: null);
@@ -145,6 +150,12 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         GC.SuppressFinalize(this);
         await StopAsync();
         _stop.Dispose();
+        // wireguard-go would outlive this process, and keep its namespace.
+        foreach (var node in _namespaces.Values.Where(space => space.Name.StartsWith("node-", StringComparison.Ordinal)))
+            await new WireGuardDevice(node.Tools, TimeProvider.System, this).RemoveAsync(
+                await Underlay.ReadAsync(node.Tools, CancellationToken.None),
+                CancellationToken.None
+            );
         Api.Dispose();
         _state.Delete(recursive: true);
         foreach (var space in _namespaces.Values)
@@ -168,7 +179,8 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         var probes = NodeProbes.OnNetwork(() => this[node].Socket(SocketType.Stream), TimeProvider.System) with
         {
             Ping = PingAsync,
-            PingOfSize = (_, size, _) => Task.FromResult(size <= PathMtu),
+            PingOfSize = (to, size, _) =>
+                Task.FromResult(size <= (options.ClusterCidrs.Any(pods => pods.Contains(to)) ? TunnelMtu : PathMtu)),
             HasProbePod = (_, _, _) => Task.FromResult(HasProbePods),
         };
         await new KubeProxy(Configure(options), Api.Client, this[node].Tools, probes, new(logs, TimeProvider.System))
@@ -186,6 +198,7 @@ public class Lab : IAsyncLifetime, ILoggerProvider, ILogger
         added.Set("0", "ipv6/conf/default/accept_dad");
         added.Serve(8080);
         added.Serve(9090);
+        added.Echo(7);
         return added;
     }
 

@@ -52,12 +52,7 @@ internal sealed partial class NetworkNamespace(string name) : IDisposable
     /// <summary>Answers TCP and UDP on this port with "NAME sees CLIENT".</summary>
     public void Serve(int port)
     {
-        var (tcp, udp) = (Socket(SocketType.Stream), Socket(SocketType.Dgram));
-        var any = new IPEndPoint(IPAddress.IPv6Any, port);
-        _servers.AddRange(tcp, udp);
-        tcp.Bind(any);
-        tcp.Listen();
-        udp.Bind(any);
+        var (tcp, udp) = Listen(port);
         _ = RepeatAsync(async () =>
         {
             using var connection = await tcp.AcceptAsync();
@@ -65,9 +60,32 @@ internal sealed partial class NetworkNamespace(string name) : IDisposable
         });
         _ = RepeatAsync(async () =>
         {
-            var client = (await udp.ReceiveFromAsync(new byte[1], any)).RemoteEndPoint;
+            var client = (await udp.ReceiveFromAsync(new byte[1], udp.LocalEndPoint!)).RemoteEndPoint;
             await udp.SendToAsync(Greeting(client), client);
         });
+    }
+
+    /// <summary>Sends back what it gets on this port, over TCP and UDP.</summary>
+    public void Echo(int port)
+    {
+        var (tcp, udp) = Listen(port);
+        var datagram = new byte[ushort.MaxValue];
+        _ = RepeatAsync(async () =>
+        {
+            _ = EchoAsync(await tcp.AcceptAsync());
+        });
+        _ = RepeatAsync(async () =>
+        {
+            var received = await udp.ReceiveFromAsync(datagram, udp.LocalEndPoint!);
+            await udp.SendToAsync(datagram.AsMemory(0, received.ReceivedBytes), received.RemoteEndPoint);
+        });
+
+        static async Task EchoAsync(Socket connection)
+        {
+            connection.NoDelay = true;
+            await using var stream = new NetworkStream(connection, ownsSocket: true);
+            await stream.CopyToAsync(stream).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     /// <summary>The greeting over a new TCP connection, <see cref="Refused"/> or <see cref="Silence"/>.</summary>
@@ -115,6 +133,17 @@ internal sealed partial class NetworkNamespace(string name) : IDisposable
     {
         _servers.ForEach(server => server.Dispose());
         _handle.Dispose();
+    }
+
+    private (Socket Tcp, Socket Udp) Listen(int port)
+    {
+        var (tcp, udp) = (Socket(SocketType.Stream), Socket(SocketType.Dgram));
+        var any = new IPEndPoint(IPAddress.IPv6Any, port);
+        _servers.AddRange(tcp, udp);
+        tcp.Bind(any);
+        tcp.Listen();
+        udp.Bind(any);
+        return (tcp, udp);
     }
 
     private byte[] Greeting(EndPoint client) =>

@@ -11,9 +11,9 @@ public sealed class KernelSetupTests
     [InlineData("nothing", "")]
     [InlineData(@"\. numgen\|\. jhash", "")] // As nft 1.0.2 does.
     [InlineData("jhash", "session affinity")]
-    [InlineData("maxseg", "the tunnel between subnets")]
+    [InlineData("maxseg", "the tunnel between subnets, the encryption of pod traffic")]
     public async Task What_nft_refuses_is_written_in_another_way_or_named(string refused, string lacking) =>
-        Assert.Equal(lacking, string.Concat((await CheckAsync(refused)).Select(lack => lack.Split(" will not work")[0])));
+        Assert.Equal(lacking, string.Join(", ", (await CheckAsync(refused)).Select(lack => lack.Split(" will not work")[0])));
 
     [Fact]
     public Task Without_Services_it_does_not_start() => Assert.ThrowsAsync<UsageException>(() => CheckAsync("dnat"));

@@ -6,6 +6,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.PodEncryption;
 
 namespace Ballast.Admin.Setup.Rendering;
 
@@ -49,6 +50,7 @@ public sealed class HostRenderer(HostSpec spec)
             .. role != ClusterFileRole.Worker ? MachinePackages.ForEtcd : [],
             .. isNode && settings.CriSocket is null ? MachinePackages.ForContainers : [],
             .. isNode && !cluster.ProxyDisabled ? MachinePackages.ForProxy : [],
+            .. isNode && cluster.WireGuard > WireGuardStage.Off ? MachinePackages.ForWireGuard : [],
             .. isNode && cluster.Bgp?.PeersIn(settings.Zone) is [_, ..] ? MachinePackages.ForBgp : [],
         ];
         return packages.Distinct();

@@ -61,6 +61,18 @@ internal sealed class VirtualMachine : IDisposable
         (await Shell.RunAsync("unshare", ["--mount", .. shell], limit: TimeSpan.FromMinutes(10))).MustSucceed();
     }
 
+    /// <summary>A Debian 13 with <c>/srv/dotnet/dotnet</c>, and a folder of built tests as <c>/srv/tests</c>.</summary>
+    public async Task InstallTestsAsync(string tests, string install, string check)
+    {
+        const string Copy = """
+            mkdir merged/srv/dotnet
+            cp -a "$1/dotnet" "$1/host" "$1/shared" merged/srv/dotnet
+            cp -a "$2" merged/srv/tests
+            """;
+        var dotnet = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
+        await InstallAsync(await DebianRoot.OfAsync(DebianRoot.Debian13), $"{Copy}\n{install}", [dotnet, tests], check);
+    }
+
     /// <summary>Boots it without a network.</summary>
     /// <returns>What its console has shown by the time that it powers off or is reset.</returns>
     public async Task<string> BootAsync()

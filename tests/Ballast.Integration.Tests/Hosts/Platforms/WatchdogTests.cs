@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Kubelet.Fencing;
 
@@ -8,12 +7,6 @@ namespace Ballast.Integration.Tests.Hosts.Platforms;
 [Trait("Category", "Long")]
 public sealed class WatchdogTests
 {
-    private const string Install = """
-        mkdir merged/srv/dotnet
-        cp -a "$1/dotnet" "$1/host" "$1/shared" merged/srv/dotnet
-        cp -a "$2" merged/srv/tests
-        """;
-
     private const string Check = $"""
         export HOME=/root DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0
         /srv/dotnet/dotnet /srv/tests/Ballast.Integration.Tests.dll -noColor -explicit only -method '*.{nameof(In_the_machine)}'
@@ -30,8 +23,8 @@ public sealed class WatchdogTests
     public async Task The_kubelet_finds_sets_and_stops_a_watchdog_which_resets_the_machine_without_it()
     {
         using var machine = new VirtualMachine();
-        var dotnet = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
-        await machine.InstallAsync(await DebianRoot.OfAsync(DebianRoot.Debian13), Install, [dotnet, AppContext.BaseDirectory], Check);
+
+        await machine.InstallTestsAsync(AppContext.BaseDirectory, "", Check);
 
         var console = await machine.BootAsync();
 

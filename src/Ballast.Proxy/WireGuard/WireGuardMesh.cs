@@ -1,0 +1,125 @@
+using System.Net;
+using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.PodEncryption;
+using Ballast.Proxy.Kernel;
+using Ballast.Proxy.Nodes;
+using k8s.Models;
+using Microsoft.Extensions.Logging;
+
+namespace Ballast.Proxy.WireGuard;
+
+/// <summary>The part of <see cref="PodRoutes"/> that encrypts: a WireGuard tunnel to every other node.</summary>
+internal sealed class WireGuardMesh(
+    ProxyOptions options,
+    StageWatch stages,
+    ServiceCatalog catalog,
+    NodeAnnotations annotations,
+    NetworkTools tools,
+    ComponentContext context
+)
+{
+    private const int UdpAndWireGuard = 8 + 32;
+    private const int Block = 16;
+
+    private readonly WireGuardDevice _device = new(tools, context.Time, context.Logs.CreateLogger<WireGuardDevice>());
+
+    /// <summary>It only grows: the Service has no endpoints while its only server restarts.</summary>
+    private readonly SortedSet<int> _apiPorts = [];
+    private volatile string? _obstacle;
+
+    public StageWatch Stages => stages;
+
+    public string Device => _device.Name;
+
+    /// <summary>Whether <c>apply</c> waits for what the kernel does not announce, such as a handshake.</summary>
+    public bool IsAwaited => _obstacle is not null;
+
+    public Task WaitForSyncAsync(CancellationToken cancel) => Task.WhenAll(stages.WaitAsync(cancel), catalog.WaitForSyncAsync(cancel));
+
+    public IEnumerable<NftObject> Rules(NodeNetwork network)
+    {
+        if (network.Stage == WireGuardStage.Off)
+            return [];
+        _apiPorts.UnionWith(catalog.ApiPorts);
+        return
+        [
+            .. options.ClusterCidrs.SelectMany(pods =>
+                new WireGuardRules(pods, network.OwnRangeIn(IPFamily.Of(pods.BaseAddress)), [.. _apiPorts], MtuOf(network)).Of(
+                    network.Stage
+                )
+            ),
+            .. network.OwnAddressIn(IPFamily.Of(options.ClusterCidrs[0].BaseAddress)) is { } own
+                ? WireGuardRules.OnlyBetweenNodes(own)
+                : [],
+        ];
+    }
+
+    /// <returns>Whether its interface or its routing rules had to be changed.</returns>
+    /// <exception cref="KernelException">The kernel refused a part of it.</exception>
+    public async Task<bool> SetAsync(NodeNetwork network, CancellationToken cancel)
+    {
+        _obstacle = null;
+        if (network.Stage == WireGuardStage.Off)
+        {
+            if (
+                (_device.PublicKey ?? network.Own?.GetAnnotation(WireGuardApi.PublicKeyAnnotation)) is null
+                && WireGuardDevice.In(network.Underlay) is null
+            )
+                return false;
+            await MarkRouting.RemoveAsync(tools, cancel);
+            await _device.RemoveAsync(network.Underlay, cancel);
+            return false;
+        }
+        if (options.MasqueradeBit == MarkRouting.Bit)
+            throw new KernelException($"it needs bit {MarkRouting.Bit} of the packet mark: choose another masqueradeBit");
+        // The interface takes whatever the network below it would: see MarkRouting.
+        var largest = EndsOf(network).Select(network.Underlay.MtuTo).Append(NodeMtu.Ethernet).Max();
+        var hasChanged = await _device.EnsureAsync(network.Underlay, Math.Min(largest, NodeMtu.Most), network.Gateways, cancel);
+        foreach (var pods in options.ClusterCidrs)
+            hasChanged |= await MarkRouting.EnsureAsync(_device.Name, MtuOf(network), pods, tools, cancel);
+        var peers = PeerClaims.Resolve(network, _device.PublicKey!, _device.Peers);
+        await _device.SetPeersAsync(peers.Values, cancel);
+        _obstacle = network.Stage == WireGuardStage.Accept ? WhyNotSend(network, peers) : null;
+        return hasChanged;
+    }
+
+    /// <param name="failure">Of any part of the sync.</param>
+    public void Report(NodeNetwork network, string? failure) =>
+        annotations.Want(
+            // A first sync that has failed must not take this node from its peers.
+            network.Stage == WireGuardStage.Off
+                ? null
+                : _device.PublicKey ?? network.Own?.GetAnnotation(WireGuardApi.PublicKeyAnnotation),
+            new(network.Stage, network.Stage == WireGuardStage.Off ? null : failure ?? _obstacle)
+        );
+
+    /// <summary>Cheap while nothing has changed.</summary>
+    public void KeepSettings()
+    {
+        if (_device.PublicKey is not null)
+            _device.LoosenReversePathFilter();
+    }
+
+    /// <inheritdoc cref="NodeAnnotations.PublishAsync"/>
+    public Task PublishAsync(CancellationToken cancel) => annotations.PublishAsync(cancel);
+
+    private static IEnumerable<IPAddress> EndsOf(NodeNetwork network) =>
+        network.Others.Select(other => network.TunnelEndOf(other.Node)).OfType<IPAddress>();
+
+    /// <summary>What fits into one outer packet. WireGuard pads it to whole blocks.</summary>
+    private static int MtuOf(NodeNetwork network) => network.TunnelMtu(EndsOf(network), UdpAndWireGuard) / Block * Block;
+
+    private string? WhyNotSend(NodeNetwork network, Dictionary<string, WireGuardPeer> peers)
+    {
+        if (network.Underlay.DeviceOfRouteWithin(network.Others.SelectMany(other => other.Ranges)) is { } device)
+            return $"another network plugin routes pod traffic through {device}";
+        var silent = network
+            .Others.Select(other => other.Node.Name())
+            .Where(name =>
+                !peers.TryGetValue(name, out var peer) || _device.Peers.GetValueOrDefault(peer.PublicKey) is not { HasSession: true }
+            )
+            .ToList();
+        return silent is [] ? null : $"{WireGuardStatus.NoHandshake} {PodNetworkCondition.Some(silent)}";
+    }
+}
