@@ -72,7 +72,7 @@ internal static class KernelSetup
     private static IEnumerable<NftObject> Encryption(IPNetwork pods, IPEndPoint node) =>
         [
             .. new SourceRules(pods, 0, (node.Address, "lo"), node.Address, [pods], [node.Address]).Objects(),
-            .. new WireGuardRules(pods, pods, [node.Port], mtu: 1440).Of(WireGuardStage.Require),
+            .. new WireGuardRules(pods, pods, node.Address, mtu: 1440).Of(WireGuardStage.Require),
         ];
 
     private static IEnumerable<NftObject> Services(ServiceRules rules, IPEndPoint[] endpoints, int? affinitySeconds = null) =>

@@ -31,6 +31,9 @@ internal sealed class ServiceCatalog
     public IEnumerable<int> ApiPorts =>
         _byService["default/kubernetes"].SelectMany(slice => slice.Ports ?? []).Select(port => Parsed.Port(port.Port)).OfType<int>();
 
+    /// <summary>Where pods reach the API.</summary>
+    public IPAddress? ApiAddress => Parsed.Address(Services.Store.Get("default", "kubernetes")?.Spec?.ClusterIP);
+
     public Task WaitForSyncAsync(CancellationToken cancel) =>
         Task.WhenAll(Services.WaitForSyncAsync(cancel), Slices.WaitForSyncAsync(cancel));
 

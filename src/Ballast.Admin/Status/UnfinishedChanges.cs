@@ -18,7 +18,7 @@ internal static class UnfinishedChanges
                 found.Add(Of($"a {run.Command}", $"it has {NodeProblems.Some([.. run.Left.Keys])} left", $"{run.Command} -f FILE"));
             var settings = await api.Resources<V1ConfigMap>().FindAsync("kube-system", ClusterObjects.ConfigurationName, cancel);
             if (WireGuardApi.StageIn(settings?.Data) is WireGuardStage.Accept or WireGuardStage.Send)
-                found.Add(Of("a change of networks.encryption", "plain pod traffic is accepted", "apply -f FILE"));
+                found.Add(Of("a change of networks.encryption", "pod traffic may not be encrypted", "apply -f FILE"));
             if (await new RotationRecord(api).FindAsync(cancel) is not null)
                 found.Add(Of("a rotation of the CAs", "", $"certs rotate-ca{flags}"));
             foreach (var kind in new[] { RotationKind.Secrets, RotationKind.ServiceAccounts, RotationKind.Backups })

@@ -26,7 +26,7 @@ internal sealed class PodNetworkCondition(NodeCondition condition)
                 ? (
                     "WireGuardDown",
                     $"{Unreached(encrypted)} through WireGuard: allow UDP port {WireGuardApi.Port} between the nodes, "
-                        + "and see that each has a kube-proxy that reaches the API"
+                        + "and see that each has a valid certificate, and a kube-proxy that reaches the API"
                 )
             : tunnelled.Count > 0
                 ? ("VXLANDropped", $"{Unreached(tunnelled)} through VXLAN: allow UDP port {Tunnel.Port} between the nodes")

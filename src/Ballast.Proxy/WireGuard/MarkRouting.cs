@@ -6,12 +6,12 @@ using Ballast.Proxy.Nodes;
 namespace Ballast.Proxy.WireGuard;
 
 /// <summary>
-/// Routes the packets that <see cref="WireGuardRules"/> has marked into the tunnel. The reverse path filter ignores marks, so plain
-/// packets from the same addresses still pass it. Methods throw <see cref="KernelException"/>.
+/// Routes the packets that <see cref="WireGuardRules"/> has marked into the tunnel. Methods throw <see cref="KernelException"/>.
 /// </summary>
 internal static class MarkRouting
 {
     public const int Bit = 28;
+    public const int ArrivedBit = 29;
     public const int Priority = 178;
 
     private const int Table = WireGuardApi.Port;
@@ -19,12 +19,20 @@ internal static class MarkRouting
 
     public static string Mark { get; } = $"0x{1u << Bit:x}";
 
+    /// <summary>Of a packet that has come out of the tunnel.</summary>
+    public static string ArrivedMark { get; } = $"0x{1u << ArrivedBit:x}";
+
+    private static string WayBack => $"priority {Priority - 2} fwmark {Mark}/0x{(1u << Bit) | (1u << ArrivedBit):x}";
+
     /// <param name="mtu">What fits into one outer packet.</param>
     /// <returns>Whether anything had to be changed.</returns>
     public static async Task<bool> EnsureAsync(string device, int mtu, IPNetwork pods, NetworkTools tools, CancellationToken cancel)
     {
         var (ip, hasChanged) = (IPFamily.Of(pods.BaseAddress), false);
         var routes = await tools.ListAsync("ip", $"-N -{ip.Version} route show table all default dev {device}", cancel);
+        // With src_valid_mark, rp_filter looks for a marked packet's sender as if a marked answer had come out of the tunnel.
+        if (ip == IPFamily.V4 && !await HasRuleAsync(ip, $"{WayBack} iif {device}", tools, cancel))
+            await RunAsync(ip, $"rule add {WayBack} iif {device} table main protocol kernel", tools, cancel);
         // A pod's older connections are told "packet too big". Anything else that is too big is split outside the tunnel: a datagram would
         // be lost, and this node would take the message to be about its way to the other node, which the tunnel itself takes.
         foreach (
@@ -45,7 +53,7 @@ internal static class MarkRouting
                     $"route replace default dev {device} table {table} proto {PodRoutes.Protocol}{(limit is null ? "" : $" mtu lock {limit}")}"
                 );
             // systemd-networkd deletes the rules of other programs when it starts, but not those of the kernel.
-            if (!await HasRuleAsync(ip, table, tools, cancel))
+            if (!await HasRuleAsync(ip, $"table {table}", tools, cancel))
                 changes.Add($"rule add {selector} fwmark {Mark}/{Mark} table {table} protocol kernel");
             foreach (var change in changes)
                 await RunAsync(ip, change, tools, cancel);
@@ -57,18 +65,19 @@ internal static class MarkRouting
     /// <summary>The routes go with the interface.</summary>
     public static async Task RemoveAsync(NetworkTools tools, CancellationToken cancel)
     {
-        foreach (var (ip, table) in IPFamily.Both.SelectMany(ip => new[] { (ip, Table), (ip, TcpTable) }))
+        string[] rules = [$"table {Table}", $"table {TcpTable}", WayBack];
+        foreach (var (ip, rule) in IPFamily.Both.SelectMany(ip => rules.Select(rule => (ip, rule))))
         {
-            if (await HasRuleAsync(ip, table, tools, cancel))
-                await RunAsync(ip, $"rule delete table {table}", tools, cancel);
+            if (await HasRuleAsync(ip, rule, tools, cancel))
+                await RunAsync(ip, $"rule delete {rule}", tools, cancel);
         }
     }
 
-    private static async Task<bool> HasRuleAsync(IPFamily ip, int table, NetworkTools tools, CancellationToken cancel)
+    private static async Task<bool> HasRuleAsync(IPFamily ip, string selector, NetworkTools tools, CancellationToken cancel)
     {
         try
         {
-            return (await RunAsync(ip, $"rule show table {table}", tools, cancel)).Length > 0;
+            return (await RunAsync(ip, $"rule show {selector}", tools, cancel)).Length > 0;
         }
         catch (KernelException none) when (none.Message.Contains("not supported", StringComparison.Ordinal))
         {

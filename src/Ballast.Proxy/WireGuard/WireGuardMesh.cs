@@ -24,8 +24,6 @@ internal sealed class WireGuardMesh(
 
     private readonly WireGuardDevice _device = new(tools, context.Time, context.Logs.CreateLogger<WireGuardDevice>());
 
-    /// <summary>It only grows: the Service has no endpoints while its only server restarts.</summary>
-    private readonly SortedSet<int> _apiPorts = [];
     private volatile string? _obstacle;
 
     public StageWatch Stages => stages;
@@ -41,11 +39,11 @@ internal sealed class WireGuardMesh(
     {
         if (network.Stage == WireGuardStage.Off)
             return [];
-        _apiPorts.UnionWith(catalog.ApiPorts);
+
         return
         [
             .. options.ClusterCidrs.SelectMany(pods =>
-                new WireGuardRules(pods, network.OwnRangeIn(IPFamily.Of(pods.BaseAddress)), [.. _apiPorts], MtuOf(network)).Of(
+                new WireGuardRules(pods, network.OwnRangeIn(IPFamily.Of(pods.BaseAddress)), catalog.ApiAddress, MtuOf(network)).Of(
                     network.Stage
                 )
             ),
@@ -71,8 +69,8 @@ internal sealed class WireGuardMesh(
             await _device.RemoveAsync(network.Underlay, cancel);
             return false;
         }
-        if (options.MasqueradeBit == MarkRouting.Bit)
-            throw new KernelException($"it needs bit {MarkRouting.Bit} of the packet mark: choose another masqueradeBit");
+        if (options.MasqueradeBit is MarkRouting.Bit or MarkRouting.ArrivedBit)
+            throw new KernelException($"it needs bit {options.MasqueradeBit} of the packet mark: choose another masqueradeBit");
         // The interface takes whatever the network below it would: see MarkRouting.
         var largest = EndsOf(network).Select(network.Underlay.MtuTo).Append(NodeMtu.Ethernet).Max();
         var hasChanged = await _device.EnsureAsync(network.Underlay, Math.Min(largest, NodeMtu.Most), network.Gateways, cancel);

@@ -8,9 +8,9 @@ namespace Ballast.Proxy.WireGuard;
 /// <summary>The nftables objects that choose what is encrypted, for one IP family. They use the set of <see cref="SourceRules"/>.</summary>
 /// <param name="pods">The range of all pods.</param>
 /// <param name="ownPods">That of this node's, if it has one.</param>
-/// <param name="apiPorts">Those of the API servers.</param>
+/// <param name="api">The cluster IP of the Service <c>kubernetes</c>, if it is known.</param>
 /// <param name="mtu">What fits into one outer packet.</param>
-internal sealed class WireGuardRules(IPNetwork pods, IPNetwork? ownPods, IReadOnlyList<int> apiPorts, int mtu)
+internal sealed class WireGuardRules(IPNetwork pods, IPNetwork? ownPods, IPAddress? api, int mtu)
 {
     public const string Device = $"\"{WireGuardDevice.Prefix}*\"";
 
@@ -43,20 +43,28 @@ internal sealed class WireGuardRules(IPNetwork pods, IPNetwork? ownPods, IReadOn
         yield return new NftChain(ip, "wireguard-source", $"{outer} snat to {own.InRule}") { Hook = "nat hook postrouting priority 98" };
     }
 
-    /// <summary>After translation, both ends of a pod's connection to a node are nodes. Only this tells its replies from etcd's.</summary>
-    private IEnumerable<NftChain> Accept() =>
-        [
-            new(_ip, "wireguard-arrived", $"iifname {Device} ct direction original ct mark set ct mark | {Mark}")
-            {
-                Hook = "filter hook prerouting priority -150",
-            },
-        ];
+    private IEnumerable<NftChain> Accept()
+    {
+        // firewalld's reverse path filter finds the way back to a node by the mark. It must be gone again before the packet is routed.
+        yield return OnArrival("wireguard-mark", -310, $"meta mark set meta mark | {Mark}");
+        yield return OnArrival(
+            "wireguard-arrived",
+            190,
+            $"meta mark set meta mark & 0x{~(1u << MarkRouting.Bit):x} | {MarkRouting.ArrivedMark}",
+            "ct direction reply ct status dnat return",
+            // After translation, both ends of a pod's connection to a node are nodes. Only this tells its replies from etcd's.
+            $"ct mark set ct mark | {Mark}"
+        );
+    }
+
+    private NftChain OnArrival(string name, int priority, params string[] rules) =>
+        new(_ip, name, [$"iifname != {Device} return", .. rules]) { Hook = $"filter hook prerouting priority {priority}" };
 
     private IEnumerable<NftChain> Send()
     {
         yield return new(_ip, "wireguard-choose", Choices());
-        // After a Service has chosen its endpoint.
-        yield return new(_ip, "wireguard-prerouting", "jump wireguard-choose") { Hook = "filter hook prerouting priority -50" };
+        // After a Service has chosen its endpoint, and after any reverse path filter.
+        yield return new(_ip, "wireguard-prerouting", "jump wireguard-choose") { Hook = "filter hook prerouting priority 200" };
         yield return new(_ip, "wireguard-output", "jump wireguard-choose") { Hook = "route hook output priority -50" };
         string[] leaving =
         [
@@ -71,11 +79,14 @@ internal sealed class WireGuardRules(IPNetwork pods, IPNetwork? ownPods, IReadOn
             ownPods is { } own ? $"{_ip} daddr {own.InRule} return" : "",
             $"{_ip} daddr {pods.InRule} {Encrypt}",
             $"{_ip} daddr != {Nodes} return",
-            $"ct direction reply ct mark & {Mark} != 0 {Encrypt}",
+            $"ct mark & {Mark} != 0 {Encrypt}",
             // A node was the client of this node's port. It may have come through a load balancer, which must see the reply.
             "ct direction reply ct status dnat return",
             // That is TLS, and operators must not lose their leases with a tunnel.
-            .. apiPorts.Select(port => $"ct direction original tcp dport {port} return"),
+            api is not null
+            && _ip.Has(api)
+                ? $"ct original {_ip} daddr {api.InRule} return"
+                : "",
             $"{_ip} saddr {pods.InRule} {Encrypt}",
             // A Service's endpoint on the host's network.
             $"ct status dnat {Encrypt}",

@@ -113,7 +113,7 @@ public sealed class EncryptedClusterTests(ITestOutputHelper output) : IDisposabl
 
     private async Task ARevokedNodeIsNoPeerAsync()
     {
-        // As if it were stolen: a host that is within reach would get a new certificate first.
+        // As if it were stolen, and so out of reach.
         (await _cluster.BallastAsync("node", "pause", "worker-1")).MustSucceed();
         (await _cluster.BallastAsync("certs", "revoke", "--user", "system:node:worker-1", "--yes")).MustSucceed();
         await TestCluster.EventuallyAsync(async () => await PeersAsync("worker-2") is [_], TimeSpan.FromSeconds(10), "one peer is left");

@@ -38,18 +38,22 @@ public sealed class WireGuardFailureTests(Lab lab) : WireGuardTest<Lab>(lab)
     [Fact]
     public async Task A_tunnel_that_is_down_is_named_and_only_the_control_plane_gets_through()
     {
+        await Api.PutAsync<V1Service>("kubernetes", "spec: {clusterIP: 10.96.0.1, ports: [{port: 443}]}");
         await Api.PutAsync<V1EndpointSlice>(
             "api",
-            "addressType: IPv4, ports: [{port: 9090}], endpoints: []",
+            "addressType: IPv4, ports: [{port: 9090}], endpoints: [{addresses: [192.168.0.2]}]",
             labels: "kubernetes.io/service-name: kubernetes"
         );
+        await ReachAsync(WireGuardStage.Send);
+        await Lab["a"].GetsAsync("10.96.0.1:443", "node-2");
         await ReachAsync(WireGuardStage.Require);
         Lab.Silent = ["10.244.2.1", "fd01:2::1"];
         await WithClosedPortAsync(async () =>
         {
             await Lab.ReportsAsync("node-1", "True WireGuardDown: cannot reach the pods of node-2 through WireGuard: allow UDP port 51878");
             Assert.False(await ShowsAsync(SendEverywhereAsync, "node-1"));
-            await Lab["a"].GetsAsync("192.168.0.2:9090", "node-2 sees 192.168.0.1");
+            await Lab["a"].GetsAsync("10.96.0.1:443", "node-2 sees 192.168.0.1");
+            Assert.Equal(Silence, await Lab["a"].AskAsync("192.168.0.2:9090", 1));
             await Lab["node-1"].GetsAsync("192.168.0.2:8080", "node-2");
         });
         Lab.Silent = [];
@@ -103,6 +107,28 @@ public sealed class WireGuardFailureTests(Lab lab) : WireGuardTest<Lab>(lab)
             PathMtuProber.Type
         );
         await Task.WhenAll(Nodes.Select(node => Lab[node].RunAsync("nft", "delete table ip whole")));
+    }
+
+    [Fact]
+    public async Task A_node_that_has_forgotten_a_connection_encrypts_again_after_the_pods_next_packet()
+    {
+        await ReachAsync(WireGuardStage.Require);
+        using var listener = Lab["node-2"].Socket(SocketType.Stream);
+        listener.Bind(IPEndPoint.Parse("192.168.0.2:9191"));
+        listener.Listen();
+        using Socket pod = await ConnectAsync("a", "192.168.0.2:9191"),
+            node = await listener.AcceptAsync(Cancel);
+        await Lab["node-2"].RunAsync("conntrack", "-D", "-p", "tcp", "--dport", "9191");
+        await PassAsync(node, pod);
+        await PassAsync(pod, node);
+
+        Assert.False(await ShowsAsync(() => PassAsync(node, pod)));
+
+        static async Task PassAsync(Socket from, Socket to)
+        {
+            await from.SendAsync(Encoding.ASCII.GetBytes(Marker), Cancel);
+            await to.ReceiveAsync(new byte[Marker.Length], Cancel).AsTask().WaitAsync(Patience.Seconds(5), Cancel);
+        }
     }
 
     [Fact]

@@ -11,11 +11,16 @@ using k8s.Models;
 
 namespace Ballast.Proxy.Tests.WireGuard;
 
-/// <summary>A lab with strict reverse path filters, whose stage a test changes as <c>apply</c> does.</summary>
+/// <summary>A lab with strict reverse path filters that heed packet marks, whose stage a test changes as <c>apply</c> does.</summary>
 public abstract class WireGuardTest<TLab>(TLab lab) : LabTest<TLab>(lab)
     where TLab : Lab
 {
     protected const string Marker = "not for the switch to read";
+
+    private const string FirewalldFilter = """
+        table ip6 rpfilter { chain c { type filter hook prerouting priority 10
+            icmpv6 type nd-neighbor-solicit accept; fib saddr . mark . iif oif missing drop; }; }
+        """;
 
     protected static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -24,7 +29,10 @@ public abstract class WireGuardTest<TLab>(TLab lab) : LabTest<TLab>(lab)
     protected async Task ReachAsync(WireGuardStage target)
     {
         foreach (var node in Nodes)
-            Lab[node].Set("1", "ipv4/conf/all/rp_filter");
+        {
+            Lab[node].Set("1", "ipv4/conf/all/rp_filter", "ipv4/conf/all/src_valid_mark");
+            await Lab[node].RunAsync("nft", FirewalldFilter);
+        }
         var stage = WireGuardApi
             .StageIn((await Api.Client.Resources<V1ConfigMap>().FindAsync("kube-system", "kubeadm-config", Cancel))?.Data)!
             .Value;

@@ -27,6 +27,7 @@ public abstract class WireGuardTrafficTests<TLab>(TLab lab, string far4, string 
             ("client", "192.168.0.1", "fd00::1", 30081, 30001),
             ("a", "10.96.0.2", "fd02::2", 80, 7),
             ("client", "192.168.0.1", "fd00::1", 30082, 30002),
+            ("c", "192.168.0.1", "fd00::1", 30082, 30002), // Out of the tunnel, and into it again.
         }
         from host in new[] { way.V4, $"[{way.V6}]" }
         select (way.From, $"{host}:{way.Greets}", $"{host}:{way.Echoes}");
