@@ -30,6 +30,7 @@ public sealed partial class ForgedMetricTests
                     "ballast_virtual_address_unreachable",
                     "ballast_virtual_address_vacant",
                     "kubeproxy_network_failing",
+                    "kubeproxy_wireguard_tunnel_down",
                     "loadbalancer_backend_state",
                     "loadbalancer_bgp_session_up",
                     "loadbalancer_bird_up",
