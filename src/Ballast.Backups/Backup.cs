@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Backups;
 
@@ -37,7 +38,7 @@ public sealed partial record Backup(
 
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
+    private static readonly JsonCodec Json = new(new(JsonSerializerDefaults.Web) { WriteIndented = true });
 
     /// <summary>The <see cref="BackupOwner.Uid"/> of the cluster that it was taken of; null in those of earlier builds.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -66,7 +67,7 @@ public sealed partial record Backup(
 
     public static string ProofOf(string name) => name + ".proof.json";
 
-    internal static byte[] Serialize<T>(T document) => [.. JsonSerializer.SerializeToUtf8Bytes(document, Json), (byte)'\n'];
+    internal static byte[] Serialize<T>(T document) => [.. Json.SerializeToUtf8Bytes(document), (byte)'\n'];
 
     /// <exception cref="ClusterException">It is damaged, or of another version.</exception>
     internal static T Deserialize<T>(byte[] bytes, string file, Func<T, int> version)
@@ -74,7 +75,7 @@ public sealed partial record Backup(
     {
         try
         {
-            var document = JsonSerializer.Deserialize<T>(bytes, Json) ?? throw new JsonException("it is empty");
+            var document = Json.Deserialize<T>(bytes) ?? throw new JsonException("it is empty");
             return version(document) == CurrentVersion
                 ? document
                 : throw new ClusterException($"{file} is of version {version(document)}, but this program reads version {CurrentVersion}");

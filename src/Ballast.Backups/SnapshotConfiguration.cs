@@ -1,7 +1,7 @@
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Setup;
-using k8s;
+using Ballast.ApiMachinery.Serialization;
 using k8s.Models;
 
 namespace Ballast.Backups;
@@ -17,7 +17,7 @@ public static class SnapshotConfiguration
         var contents = SnapshotContents.Read(snapshot, cancel);
         var values = contents.ValuesOf(contents.Names.Where(name => name.EndsWith(Key, StringComparison.Ordinal))).Values;
         return values.ToList() is [var stored] && StoredValue.Parse(stored.Value) is { } map
-            ? ClusterObjects.ConfigurationIn(KubernetesJson.Deserialize<V1ConfigMap>(map.ToJsonString()))
+            ? ClusterObjects.ConfigurationIn(JsonCodec.Api.Deserialize<V1ConfigMap>(map.ToJsonString())!)
             : null;
     }
 }

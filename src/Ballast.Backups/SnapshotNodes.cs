@@ -1,5 +1,5 @@
 using System.Net;
-using k8s;
+using Ballast.ApiMachinery.Serialization;
 using k8s.Models;
 
 namespace Ballast.Backups;
@@ -20,7 +20,7 @@ public static class SnapshotNodes
                 return null;
             if ((string?)json["kind"] != V1Node.KubeKind)
                 continue; // It is in a namespace of that name.
-            var node = KubernetesJson.Deserialize<V1Node>(json.ToJsonString());
+            var node = JsonCodec.Api.Deserialize<V1Node>(json.ToJsonString())!;
             if (IPAddress.TryParse(node.Status?.Addresses?.FirstOrDefault(a => a.Type == "InternalIP")?.Address, out var address))
                 kubelets.Add((node.Name(), new(address, KubeletPort)));
         }

@@ -1,5 +1,4 @@
 using Ballast.Admin;
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Backups;

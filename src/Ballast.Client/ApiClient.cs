@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase;
 using k8s;
 using k8s.Authentication;
@@ -18,15 +19,6 @@ namespace Ballast.Client;
 /// </remarks>
 public sealed class ApiClient : IDisposable
 {
-    // Must run once per process, before the serializer's first use freezes its options. A program that uses the serializer before it
-    // creates a client keeps the default limit.
-    static ApiClient() =>
-        KubernetesJson.AddJsonOptions(options =>
-        {
-            if (!options.IsReadOnly)
-                options.MaxDepth = Json.MaxDepth;
-        });
-
     private readonly ServiceClientCredentials? _credentials;
     private readonly string? _serverName;
 
@@ -114,7 +106,7 @@ public sealed class ApiClient : IDisposable
     {
         using var response = await SendAsync(HttpMethod.Get, path, null, "application/json", cancel);
         await using var stream = await Json.BufferAsync(response, cancel);
-        return KubernetesJson.Deserialize<T>(stream);
+        return JsonCodec.Api.Deserialize<T>(stream)!;
     }
 
     /// <summary>Like <see cref="GetAsync"/>, and null if the path is not served.</summary>

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using k8s;
+using Ballast.ApiMachinery.Serialization;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -55,7 +55,7 @@ public static class ApiErrors
             return null;
         try
         {
-            return KubernetesJson.Deserialize<V1Status>(body);
+            return JsonCodec.Api.Deserialize<V1Status>(body)!;
         }
         catch (JsonException)
         {

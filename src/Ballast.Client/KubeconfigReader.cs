@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using System.Text;
 using Ballast.ComponentBase.Configuration;
 using k8s;
 using k8s.Exceptions;
@@ -40,13 +41,14 @@ public static class KubeconfigReader
         // Before they are used, so that a change in between is noticed the next time.
         var filesText = files.All(File.Exists) ? KubeconfigFile.TextOf(files) : "";
         var named = Model(kubeconfig, Endpoint(kubeconfig, cluster), Credentials(kubeconfig, user));
+        var plugin = user["exec"].IsSet ? new ExecPlugin(user["exec"]) : null;
         var certificate = kubeconfig.ClientCertificate(user);
         file.Check(problems => new KubeConfigException(problems));
         foreach (var warning in file.Warnings.Where(warning => Warned.TryAdd(warning, true)))
             Console.Error.WriteLine($"warning: {warning}");
         try
         {
-            return new(KubernetesClientConfiguration.BuildConfigFromConfigObject(named), certificate, text, files, filesText);
+            return new(Build(named, plugin), certificate, text, files, filesText);
         }
         catch (Exception wrong) when (wrong is KubeConfigException or FormatException or CryptographicException or ArgumentException)
         {
@@ -55,6 +57,26 @@ public static class KubeconfigReader
             file.Check(problems => new KubeConfigException(problems, wrong));
             throw new KubeConfigException($"{path}: {wrong.Message}", wrong);
         }
+    }
+
+    private static KubernetesClientConfiguration Build(K8SConfiguration named, ExecPlugin? plugin)
+    {
+        var given = plugin?.Credentials();
+        if (given is not null)
+        {
+            var user = named.Users.Single().UserCredentials;
+            (user.Token, user.ClientCertificateData, user.ClientKeyData) = (
+                given.Token,
+                Base64(given.ClientCertificateData),
+                Base64(given.ClientKeyData)
+            );
+        }
+        var config = KubernetesClientConfiguration.BuildConfigFromConfigObject(named);
+        if (given is { Token.Length: > 0 })
+            config.TokenProvider = plugin;
+        return config;
+
+        static string? Base64(string? pem) => pem is null ? null : Convert.ToBase64String(Encoding.ASCII.GetBytes(pem));
     }
 
     private static K8SConfiguration Model(KubeconfigDocument kubeconfig, ClusterEndpoint endpoint, UserCredentials? credentials)
@@ -96,7 +118,7 @@ public static class KubeconfigReader
         foreach (var name in new[] { "as", "as-uid", "as-groups", "as-user-extra" })
             user[name].Ignore("requests are made as the user whose credentials these are");
         user["tokenFile"].Ignore("use token, or a client certificate");
-        var (exec, provider) = (user["exec"], user["auth-provider"]);
+        var provider = user["auth-provider"];
         return new()
         {
             ClientCertificate = kubeconfig.PathOf(user["client-certificate"]),
@@ -107,17 +129,6 @@ public static class KubeconfigReader
             UserName = user["username"].Text(),
             Password = user["password"].Text(),
             AuthProvider = provider.IsSet ? new() { Name = provider["name"].Required("oidc"), Config = Texts(provider["config"]) } : null,
-            ExternalExecution = !exec.IsSet
-                ? null
-                : new()
-                {
-                    ApiVersion = exec["apiVersion"].Required("client.authentication.k8s.io/v1"),
-                    Command = exec["command"].Required("kubelogin"),
-                    Arguments = [.. exec["args"].Items().Select(argument => argument.Text() ?? "")],
-                    EnvironmentVariables = [.. exec["env"].Items().Select(Texts)],
-                    InstallHint = exec["installHint"].Text(),
-                    ProvideClusterInfo = exec["provideClusterInfo"].Flag() ?? false,
-                },
         };
     }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using k8s;
 using k8s.Models;
 
@@ -8,7 +9,7 @@ namespace Ballast.Client;
 
 /// <summary>One object of a list or a watch: usable, or with the reason why not.</summary>
 /// <param name="Object">Null if it cannot be used.</param>
-/// <param name="Metadata">The object's own; of one that cannot be decoded, its names, uid and resourceVersion.</param>
+/// <param name="Metadata">The object's own; if even that cannot be decoded, its names, uid and resourceVersion.</param>
 /// <param name="Fault">Why it cannot be used.</param>
 internal readonly record struct Received<T>(T? Object, V1ObjectMeta Metadata, Exception? Fault)
     where T : class, IKubernetesObject<V1ObjectMeta>
@@ -30,7 +31,8 @@ internal readonly record struct Received<T>(T? Object, V1ObjectMeta Metadata, Ex
         }
         catch (Exception fault) // of any kind: the models' own converters throw what they like
         {
-            return new(null, Identity(json), fault);
+            var isMetadata = typeof(T) == typeof(PartialObjectMetadata);
+            return new(null, isMetadata ? Identity(json) : Received<PartialObjectMetadata>.From(json).Metadata, fault);
         }
     }
 
@@ -42,7 +44,7 @@ internal readonly record struct Received<T>(T? Object, V1ObjectMeta Metadata, Ex
     {
         if (json.AsSpan().IndexOf("[null"u8) < 0 && json.AsSpan().IndexOf(",null"u8) < 0)
             return json;
-        var document = JsonNode.Parse(json, documentOptions: new() { MaxDepth = Json.MaxDepth });
+        var document = JsonNode.Parse(json, documentOptions: new() { MaxDepth = JsonCodec.ApiDepth });
         DropNulls(document);
         return Encoding.UTF8.GetBytes(document!.ToJsonString());
     }
@@ -73,6 +75,6 @@ internal readonly record struct Received<T>(T? Object, V1ObjectMeta Metadata, Ex
             ResourceVersion = Text("resourceVersion"),
         };
 
-        string Text(string field) => metadata.TryGetValue(field, out var value) ? JsonSerializer.Deserialize<string>(value) ?? "" : "";
+        string Text(string field) => metadata.TryGetValue(field, out var value) ? JsonCodec.Default.Deserialize<string>(value) ?? "" : "";
     }
 }

@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using k8s;
 using k8s.Autorest;
 using k8s.Models;
@@ -63,7 +64,7 @@ public sealed class ResourceClient<T>
     /// <summary>Everything in scope, from the server's watch cache. It may be stale, but is served while etcd has no quorum.</summary>
     /// <exception cref="JsonException">An object cannot be decoded.</exception>
     public async Task<IList<T>> ListCachedAsync(ListScope scope, CancellationToken cancel) =>
-        (await _api.GetAsync<ResourceList<T>>(Path(scope.Namespace) + Query(scope, "resourceVersion=0"), cancel)).Items;
+        [.. (await ListEachAsync(scope, Received<T>.From, cancel, "resourceVersion=0")).Items.Select(item => item.Value)];
 
     /// <summary>Like <see cref="ListAsync"/>, for callers that can skip an object that cannot be decoded.</summary>
     internal async Task<ResourceList<Received<T>>> ListEachAsync(
@@ -198,14 +199,19 @@ public sealed class ResourceClient<T>
         );
 
     /// <summary>A JSON merge patch: lists are replaced whole, null removes a field.</summary>
-    public Task<T> MergePatchAsync(string? ns, string name, object patch, CancellationToken cancel, string? subresource = null) =>
+    public Task<T> MergePatchAsync(string? ns, string name, Patch<T> patch, CancellationToken cancel, string? subresource = null) =>
         PatchAsync(ns, name, subresource, patch, Json.MergePatch, cancel);
 
     /// <summary>A strategic merge patch; built-in kinds only.</summary>
-    public Task<T> StrategicMergePatchAsync(string? ns, string name, object patch, CancellationToken cancel, string? subresource = null) =>
-        PatchAsync(ns, name, subresource, patch, Json.StrategicMergePatch, cancel);
+    public Task<T> StrategicMergePatchAsync(
+        string? ns,
+        string name,
+        Patch<T> patch,
+        CancellationToken cancel,
+        string? subresource = null
+    ) => PatchAsync(ns, name, subresource, patch, Json.StrategicMergePatch, cancel);
 
-    public Task<T> JsonPatchAsync(string? ns, string name, object patch, CancellationToken cancel, string? subresource = null) =>
+    public Task<T> JsonPatchAsync(string? ns, string name, Patch<T> patch, CancellationToken cancel, string? subresource = null) =>
         PatchAsync(ns, name, subresource, patch, Json.JsonPatch, cancel);
 
     /// <summary>The whole object as JSON, whatever its kind; null if there is none.</summary>
@@ -334,7 +340,7 @@ public sealed class ResourceClient<T>
     }
 
     /// <summary>POSTs to a subresource that takes an object of another kind (binding, eviction) and answers with a Status.</summary>
-    public async Task PostAsync(string ns, string name, string subresource, object body, CancellationToken cancel)
+    public async Task PostAsync<TBody>(string ns, string name, string subresource, TBody body, CancellationToken cancel)
     {
         using var response = await _api.SendAsync(
             HttpMethod.Post,
@@ -345,8 +351,8 @@ public sealed class ResourceClient<T>
         );
     }
 
-    /// <summary>As above, if the answer is an object (a token request).</summary>
-    public Task<TAnswer> PostAsync<TAnswer>(string ns, string name, string subresource, object body, CancellationToken cancel) =>
+    /// <summary>As above, if the answer is of the same kind (a token request).</summary>
+    public Task<TAnswer> RequestAsync<TAnswer>(string ns, string name, string subresource, TAnswer body, CancellationToken cancel) =>
         ReadAsync<TAnswer>(HttpMethod.Post, Path(ns, name) + "/" + subresource, Json.Content(body), JsonAccept, cancel);
 
     private bool IsMetadataOnly => typeof(T) == typeof(PartialObjectMetadata);
@@ -357,14 +363,14 @@ public sealed class ResourceClient<T>
         string? ns,
         string name,
         string? subresource,
-        object patch,
+        Patch<T> patch,
         MediaTypeHeaderValue type,
         CancellationToken cancel
     ) =>
         ReadAsync<T>(
             HttpMethod.Patch,
             subresource is null ? Path(ns, name) : Path(ns, name) + "/" + subresource,
-            Json.Text(patch as string ?? KubernetesJson.Serialize(patch), type),
+            Json.Text(patch.Json, type),
             Accept,
             cancel
         );
@@ -385,7 +391,7 @@ public sealed class ResourceClient<T>
     {
         using var response = await _api.SendAsync(method, path, body, accept, cancel);
         await using var stream = await Json.BufferAsync(response, cancel);
-        var answer = KubernetesJson.Deserialize<TAnswer>(stream);
+        var answer = JsonCodec.Api.Deserialize<TAnswer>(stream)!;
         if (answer is T item)
             Identify(item);
         return answer;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Client.Informers;
 using k8s.Models;
@@ -27,7 +28,7 @@ internal static class DrillMetrics
     {
         try
         {
-            return JsonSerializer.Deserialize<Result>(json, JsonSerializerOptions.Web);
+            return JsonCodec.Web.Deserialize<Result>(json);
         }
         catch (JsonException)
         {
@@ -35,5 +36,5 @@ internal static class DrillMetrics
         }
     }
 
-    private readonly record struct Result(bool Passed, DateTimeOffset Finished);
+    internal readonly record struct Result(bool Passed, DateTimeOffset Finished);
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Kubelet;
@@ -6,26 +7,24 @@ namespace Ballast.Kubelet;
 /// <summary>What the kubelet must still know after a restart, as JSON. A file is replaced whole, or not at all.</summary>
 internal static class CheckpointFile
 {
-    private static readonly JsonSerializerOptions Strict = new()
-    {
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-    };
+    private static readonly JsonCodec Strict = new(
+        new() { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true }
+    );
 
-    public static void Write<T>(string path, T content, JsonSerializerOptions? options = null)
+    public static void Write<T>(string path, T content, JsonCodec? codec = null)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        AtomicFile.Write(path, JsonSerializer.Serialize(content, options), AtomicFile.Secret);
+        AtomicFile.Write(path, (codec ?? JsonCodec.Default).Serialize(content), AtomicFile.Secret);
     }
 
     /// <summary>Null if there is no such file. A damaged one is logged and passed over: static pods must still run.</summary>
     /// <param name="use">Throws <see cref="InvalidDataException"/> or <see cref="FormatException"/> if the content makes no sense.</param>
-    public static TResult? Read<T, TResult>(string path, Func<T, TResult> use, ILogger logger, JsonSerializerOptions? options = null)
+    public static TResult? Read<T, TResult>(string path, Func<T, TResult> use, ILogger logger, JsonCodec? codec = null)
         where TResult : class
     {
         try
         {
-            return File.Exists(path) ? use(Parse<T>(File.ReadAllText(path), options)) : null;
+            return File.Exists(path) ? use(Parse<T>(File.ReadAllText(path), codec)) : null;
         }
         catch (Exception e) when (e is JsonException or IOException or InvalidDataException or FormatException)
         {
@@ -38,6 +37,6 @@ internal static class CheckpointFile
         }
     }
 
-    public static T Parse<T>(string json, JsonSerializerOptions? options = null) =>
-        JsonSerializer.Deserialize<T>(json, options ?? Strict) ?? throw new JsonException("it is null");
+    public static T Parse<T>(string json, JsonCodec? codec = null) =>
+        (codec ?? Strict).Deserialize<T>(json) ?? throw new JsonException("it is null");
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.PodEncryption;
 using Ballast.Proxy.ApiServers;
@@ -7,7 +8,6 @@ using Ballast.Proxy.Nodes;
 using Ballast.Proxy.Policies;
 using Ballast.Proxy.Services;
 using Ballast.Proxy.WireGuard;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Proxy;
@@ -54,8 +54,8 @@ internal static class KernelSetup
 
     private static IEnumerable<(string Name, IEnumerable<NftObject> Objects)> Features(ServiceRules rules)
     {
-        var pods = new PolicyPods([KubernetesJson.Deserialize<V1Pod>(Pod)], [], "node");
-        V1NetworkPolicy[] policies = [KubernetesJson.Deserialize<V1NetworkPolicy>(Policy)];
+        var pods = new PolicyPods([JsonCodec.Api.Deserialize<V1Pod>(Pod)!], [], "node");
+        V1NetworkPolicy[] policies = [JsonCodec.Api.Deserialize<V1NetworkPolicy>(Policy)!];
         var ports = Endpoints.Select(pod => new HostPort(null, "tcp", 80, pod));
         return
         [

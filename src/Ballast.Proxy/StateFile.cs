@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
-using k8s;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.Proxy;
@@ -13,7 +13,7 @@ internal sealed class StateFile<T>(string path, ILogger log)
     {
         try
         {
-            return File.Exists(path) ? KubernetesJson.Deserialize<T>(File.ReadAllText(path)) : null;
+            return File.Exists(path) ? JsonCodec.Api.Deserialize<T>(File.ReadAllText(path))! : null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or JsonException)
         {
@@ -27,7 +27,7 @@ internal sealed class StateFile<T>(string path, ILogger log)
         try
         {
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            await Task.Run(() => AtomicFile.Write(path, KubernetesJson.Serialize(state), AtomicFile.Public, syncs: false), cancel);
+            await Task.Run(() => AtomicFile.Write(path, JsonCodec.Api.Serialize(state), AtomicFile.Public, syncs: false), cancel);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
 using Ballast.Scheduler.Framework;
@@ -28,7 +29,7 @@ internal sealed class PodStatusWriter(ApiClient client, TimeProvider time, ILogg
         )
             return;
         var since = current is { Status: "False", LastTransitionTime: { } before } ? before : time.GetUtcNow().UtcDateTime;
-        var condition = new Dictionary<string, object?>
+        var condition = new JsonObject
         {
             ["type"] = "PodScheduled",
             ["status"] = "False",
@@ -38,7 +39,7 @@ internal sealed class PodStatusWriter(ApiClient client, TimeProvider time, ILogg
             ["lastProbeTime"] = null,
             ["lastTransitionTime"] = KubernetesTime.Format(since),
         };
-        var status = new Dictionary<string, object?> { ["conditions"] = new[] { condition } };
+        var status = new JsonObject { ["conditions"] = new JsonArray(condition) };
         if (nominatedNode is not null)
             status["nominatedNodeName"] = nominatedNode.Length == 0 ? null : nominatedNode;
         await PatchAsync(pod, status, cancel);
@@ -56,9 +57,8 @@ internal sealed class PodStatusWriter(ApiClient client, TimeProvider time, ILogg
             pod,
             new()
             {
-                ["conditions"] = new[]
-                {
-                    new Dictionary<string, object?>
+                ["conditions"] = new JsonArray(
+                    new JsonObject
                     {
                         ["type"] = "DisruptionTarget",
                         ["status"] = "True",
@@ -66,22 +66,22 @@ internal sealed class PodStatusWriter(ApiClient client, TimeProvider time, ILogg
                         ["reason"] = "PreemptionByScheduler",
                         ["message"] = message,
                         ["lastTransitionTime"] = KubernetesTime.Format(time.GetUtcNow()),
-                    },
-                },
+                    }
+                ),
             },
             cancel
         );
 
-    private async Task<bool> PatchAsync(PodInfo pod, Dictionary<string, object?> status, CancellationToken cancel)
+    private async Task<bool> PatchAsync(PodInfo pod, JsonObject status, CancellationToken cancel)
     {
         try
         {
             _ = await _pods.StrategicMergePatchAsync(
                 pod.Namespace,
                 pod.Key.Name,
-                new Dictionary<string, object?>
+                new JsonObject
                 {
-                    ["metadata"] = new Dictionary<string, object?> { ["uid"] = pod.Uid },
+                    ["metadata"] = new JsonObject { ["uid"] = pod.Uid },
                     ["status"] = status,
                 },
                 cancel,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using Ballast.ApiServer;
 using Ballast.ApiServer.Groups.Core;
 using Ballast.Backups.Schedules;
@@ -119,9 +120,13 @@ internal static class CommandTree
         };
 
     /// <summary>The tree, as far as <paramref name="args"/> need it: only help, completion and typos need all of it.</summary>
-    public static RootCommand For(string[] args)
+    public static Command For(string[] args)
     {
-        var root = new RootCommand("Ballast: a highly available Kubernetes control plane.");
+        // A RootCommand is named after the program, and the native one may have been started by the name of a subcommand.
+        var root = ProgramName.IsComponent(RootCommand.ExecutableName)
+            ? new Command("ballast") { new HelpOption(), new VersionOption() }
+            : new RootCommand();
+        root.Description = "Ballast: a highly available Kubernetes control plane.";
         var isKnown = args.Length > 0 && Groups.Values.Any(group => group.ContainsKey(args[0]));
         foreach (var (name, create) in Groups.Values.SelectMany(group => group))
         {
@@ -132,7 +137,7 @@ internal static class CommandTree
         return root;
     }
 
-    private static void WriteHelp(RootCommand root, TextWriter output)
+    private static void WriteHelp(Command root, TextWriter output)
     {
         var shown = root.Subcommands.Where(command => !command.Hidden).ToList();
         output.WriteLine($"{root.Description}\n\nUsage:\n  ballast [command] [options]\n");

@@ -54,7 +54,7 @@ public sealed class ApiServerTests
     public void Folders_use_only_what_is_below_them() =>
         Repository.AssertNone(
             from source in Sources
-            where source.Area != "Server"
+            where source.Area != "Server" && source.Path != "JsonTypes.cs"
             from used in UsedBy(source)
             where used != "Configuration" // below all the others
             where

@@ -48,7 +48,7 @@ public sealed class SnapshotInputTests(EtcdFixture etcd) : IClassFixture<EtcdFix
     public async Task A_packed_snapshot_is_read_through_a_private_copy(string script)
     {
         var program = script.Split(' ')[0];
-        Assert.SkipWhen(Admin.Prerequisites.InstalledPrograms.Find(program) is null, $"{program} is not installed");
+        Assert.SkipWhen(InstalledPrograms.Find(program) is null, $"{program} is not installed");
         await RunAsync(script);
 
         var read = await new SnapshotInput(Kept).UseAsync(Scratch, s => Task.FromResult((s.Sha256, File.GetUnixFileMode(s.Path))), Cancel);

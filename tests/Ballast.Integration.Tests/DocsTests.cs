@@ -19,7 +19,7 @@ public sealed class DocsTests
     /// <summary>What a reader may be told to type.</summary>
     private static readonly string[] Programs = ["ballast", "kubectl", "etcdctl", "etcdutl", "export", "dirname", "dotnet", "ip", "mv"];
 
-    private readonly RootCommand _root = CommandTree.For([]);
+    private readonly Command _root = CommandTree.For([]);
 
     [Fact]
     public void A_command_is_read_as_the_shell_reads_it()

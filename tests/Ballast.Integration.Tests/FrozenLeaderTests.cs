@@ -1,5 +1,6 @@
 using Ballast.Client;
 using Ballast.Integration.Tests.Clusters;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.Integration.Tests;

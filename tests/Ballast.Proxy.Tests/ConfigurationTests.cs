@@ -115,7 +115,7 @@ public sealed class ConfigurationTests : IDisposable
                 return Task.FromResult(0);
             };
         });
-        Assert.Equal(0, await CommandLine.InvokeAsync([command], ["kube-proxy", .. arguments]));
+        Assert.Equal(0, await CommandLine.InvokeAsync(new("ballast") { command }, ["kube-proxy", .. arguments]));
         return read!;
     }
 

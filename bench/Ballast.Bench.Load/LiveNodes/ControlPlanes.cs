@@ -50,6 +50,15 @@ internal sealed class ControlPlanes : IAsyncDisposable
 
     public ILookup<string, ServerProcesses> Processes => _hosts.SelectMany(host => host.Processes).ToLookup(p => p.Name, p => p.Process);
 
+    /// <summary>The API server, controller manager and scheduler of each. The first is the <see cref="Leader"/>.</summary>
+    public IReadOnlyList<ServerProcesses> Hosts =>
+        [
+            .. from host in _hosts
+            select new ServerProcesses([
+                .. host.Processes.Where(p => p.Name.StartsWith("kube-", StringComparison.Ordinal)).SelectMany(p => p.Process.Ids),
+            ]),
+        ];
+
     public async Task StartAsync(CancellationToken cancel)
     {
         await Task.WhenAll(_hosts.Select(host => host.StartServersAsync(cancel)));

@@ -83,6 +83,11 @@ internal sealed class LiveNodesSuite : SerialSuite
         {
             await Console.Error.WriteLineAsync("  all pods run");
             var parts = planes.Processes.ToDictionary(part => part.Key, part => new ServerProcesses([.. part.SelectMany(p => p.Ids)]));
+            foreach (var elected in (string[])["kube-controller-manager", "kube-scheduler"])
+            {
+                parts[$"the leading {elected}"] = planes.Processes[elected].First();
+                parts[$"a standby {elected}"] = planes.Processes[elected].Last();
+            }
             parts["the load"] = new([Environment.ProcessId]);
             var (started, before) = (Stopwatch.GetTimestamp(), parts.ToDictionary(part => part.Key, part => part.Value.Cpu));
             await MeasureLatenciesAsync(LiveWorks.Steady);
@@ -95,6 +100,8 @@ internal sealed class LiveNodesSuite : SerialSuite
             var memory = parts.ToDictionary(p => $"{p.Key}, MiB", p => p.Value.MebiBytes * p.Value.Ids.Count);
             await AddAsync(LiveWorks.Cpu, new() { PercentOfCore = OfKubernetes(cpu), Details = cpu });
             await AddAsync(LiveWorks.Memory, new() { MebiBytes = OfKubernetes(memory), Details = memory });
+            await AddAsync(LiveWorks.LeaderMemory, new() { MebiBytes = planes.Hosts[0].ProportionalMebiBytes });
+            await AddAsync(LiveWorks.StandbyMemory, new() { MebiBytes = planes.Hosts.Skip(1).Average(host => host.ProportionalMebiBytes) });
 
             static double? OfKubernetes(Dictionary<string, double?> figures) =>
                 figures.Where(part => part.Key.StartsWith("kube-", StringComparison.Ordinal)).Sum(part => part.Value);

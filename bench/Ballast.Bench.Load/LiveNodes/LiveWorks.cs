@@ -18,7 +18,11 @@ internal static class LiveWorks
             GrowsBy = 10,
         };
 
-    public static Work Memory { get; } = Row("memory", "their memory", "MiB");
+    public static Work Memory { get; } = Row("memory", "their resident sets", "MiB");
+
+    public static Work LeaderMemory { get; } = Row("pss-leader", "their PSS on the host that leads", "MiB");
+
+    public static Work StandbyMemory { get; } = Row("pss-standby", "their PSS on a host that stands by", "MiB");
 
     public static Slos<Work> Steady { get; } = Latencies("", "");
 
@@ -33,7 +37,7 @@ internal static class LiveWorks
     public static Work Status { get; } = Row("status", "`ballast status`, while they come back", "s");
 
     public static IReadOnlyList<Work> All { get; } =
-    [Join, Heartbeat, Cpu, Memory, .. Steady.All, .. AfterDeath.All, Back, Balance, Restart, Status];
+    [Join, Heartbeat, Cpu, Memory, LeaderMemory, StandbyMemory, .. Steady.All, .. AfterDeath.All, Back, Balance, Restart, Status];
 
     private static Slos<Work> Latencies(string key, string when) =>
         new(

@@ -16,6 +16,9 @@ internal sealed partial class ServerProcesses(IReadOnlyList<int> ids)
     /// <summary>Resident memory of one of them, on average.</summary>
     public double? MebiBytes => Sum(ReadResident) / ids.Count / (1024 * 1024);
 
+    /// <summary>The proportional set size (PSS) of all together: a page that several processes share is divided among them.</summary>
+    public double? ProportionalMebiBytes => Sum(id => HostProcess.MemoryBytesOf(id)) / (1024 * 1024);
+
     /// <summary>The part of <see cref="MebiBytes"/> that is not pages of files, and that the kernel cannot drop.</summary>
     public double? AnonymousMebiBytes => Sum(id => ReadResident(id) - ReadPages(id, 2)) / ids.Count / (1024 * 1024);
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ballast.Admin.Hosts;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Adoption;
@@ -38,11 +39,9 @@ internal sealed record AdoptionRecord(
     IReadOnlyList<AdoptedFile> Manifests
 )
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        WriteIndented = true,
-        RespectRequiredConstructorParameters = true,
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web) { WriteIndented = true, RespectRequiredConstructorParameters = true }
+    );
 
     public AdoptionStage Stage { get; init; }
 
@@ -64,7 +63,7 @@ internal sealed record AdoptionRecord(
     {
         try
         {
-            return File.Exists(FileOn(paths)) ? JsonSerializer.Deserialize<AdoptionRecord>(File.ReadAllText(FileOn(paths)), Json) : null;
+            return File.Exists(FileOn(paths)) ? Json.Deserialize<AdoptionRecord>(File.ReadAllText(FileOn(paths))) : null;
         }
         catch (JsonException damaged)
         {
@@ -102,7 +101,7 @@ internal sealed record AdoptionRecord(
     {
         var next = this with { Stage = stage };
         AtomicFile.SyncAll();
-        AtomicFile.Write(FileOn(paths), JsonSerializer.Serialize(next, Json), AtomicFile.Secret);
+        AtomicFile.Write(FileOn(paths), Json.Serialize(next), AtomicFile.Secret);
         AtomicFile.SyncAll();
         return next;
     }

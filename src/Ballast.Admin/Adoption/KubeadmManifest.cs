@@ -1,6 +1,5 @@
-using System.Text.Json.Nodes;
 using Ballast.Admin.Manifests;
-using k8s;
+using Ballast.ApiMachinery.Serialization;
 using k8s.Models;
 
 namespace Ballast.Admin.Adoption;
@@ -100,6 +99,5 @@ internal sealed class KubeadmManifest(string component, V1Pod pod)
             volume.HostPath.Type is "" ? null : volume.HostPath.Type
         );
 
-    private static IEnumerable<string> FieldsOf(object part) =>
-        JsonNode.Parse(KubernetesJson.Serialize(part))!.AsObject().Select(f => f.Key);
+    private static IEnumerable<string> FieldsOf<T>(T part) => JsonCodec.Api.SerializeToNode(part)!.AsObject().Select(f => f.Key);
 }

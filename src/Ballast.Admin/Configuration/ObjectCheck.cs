@@ -1,7 +1,7 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Selectors;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiMachinery.Validation;
 using Ballast.Cel;
 using Ballast.ComponentBase.Configuration;
@@ -37,7 +37,7 @@ public sealed record ObjectCheck(string ApiVersion, string Kind, string Conditio
         return from item in objects
             let fields = Variables
                 .Where(item.ContainsKey)
-                .ToDictionary(name => name, name => CelValue.Of(JsonSerializer.SerializeToElement(item[name]), CelType.Dyn))
+                .ToDictionary(name => name, name => CelValue.Of(JsonCodec.Default.SerializeToElement(item[name]), CelType.Dyn))
             let result = program.Evaluate(fields, CostLimit, CancellationToken.None).Value
             where result != CelValue.True
             let why = result == CelValue.False ? "" : $" ({(result.IsError ? result.AsError : "the result is not true or false")})"

@@ -1,5 +1,4 @@
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Admin.EtcdQuorum;

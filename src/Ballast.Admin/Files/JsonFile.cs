@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Files;
@@ -6,12 +7,14 @@ namespace Ballast.Admin.Files;
 /// <summary>A record that is kept in a file of its own, which only its owner may read.</summary>
 internal static class JsonFile
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        WriteIndented = true,
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web)
+        {
+            WriteIndented = true,
+            RespectNullableAnnotations = true,
+            RespectRequiredConstructorParameters = true,
+        }
+    );
 
     /// <summary>Null if there is no such file.</summary>
     /// <exception cref="ClusterException">It is damaged.</exception>
@@ -20,7 +23,7 @@ internal static class JsonFile
     {
         try
         {
-            return File.Exists(path) ? JsonSerializer.Deserialize<T>(File.ReadAllText(path), Json) : null;
+            return File.Exists(path) ? Json.Deserialize<T>(File.ReadAllText(path)) : null;
         }
         catch (JsonException damaged)
         {
@@ -31,7 +34,7 @@ internal static class JsonFile
     /// <summary>Writes nothing if the file says the same.</summary>
     public static void Keep<T>(string path, T value)
     {
-        var text = JsonSerializer.Serialize(value, Json) + "\n";
+        var text = Json.Serialize(value) + "\n";
         if (!File.Exists(path) || File.ReadAllText(path) != text)
             AtomicFile.Write(path, text, AtomicFile.Secret);
     }

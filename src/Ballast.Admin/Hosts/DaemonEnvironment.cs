@@ -1,5 +1,6 @@
 using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Admin.Hosts;
 

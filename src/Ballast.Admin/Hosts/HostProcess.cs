@@ -77,11 +77,14 @@ public sealed record HostProcess(int Id, string Component, long StartTicks, bool
         Component == "supervisor" && Command().Any(word => word.EndsWith($"/{daemon}.sh", StringComparison.Ordinal));
 
     /// <summary>Proportional set size (PSS) in bytes, so that sums count shared pages once; 0 if the process has exited.</summary>
-    public long MemoryBytes()
+    public long MemoryBytes() => MemoryBytesOf(Id);
+
+    /// <inheritdoc cref="MemoryBytes"/>
+    public static long MemoryBytesOf(int id)
     {
         try
         {
-            var line = File.ReadLines($"/proc/{Id}/smaps_rollup").First(l => l.StartsWith("Pss:", StringComparison.Ordinal));
+            var line = File.ReadLines($"/proc/{id}/smaps_rollup").First(l => l.StartsWith("Pss:", StringComparison.Ordinal));
             return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], System.Globalization.CultureInfo.InvariantCulture)
                 << 10;
         }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Hosts;
@@ -9,7 +10,7 @@ public sealed class RestoreJournals
     public const string UnfinishedName = "restore.json";
     public const string LastName = "restored.json";
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
+    private static readonly JsonCodec Json = new(new(JsonSerializerDefaults.Web) { WriteIndented = true });
 
     private readonly string _folder;
     private readonly string _called;
@@ -80,13 +81,13 @@ public sealed class RestoreJournals
     }
 
     private static void Write(string path, RestoreJournal journal) =>
-        AtomicFile.Write(path, JsonSerializer.Serialize(journal, Json) + "\n", AtomicFile.Public);
+        AtomicFile.Write(path, Json.Serialize(journal) + "\n", AtomicFile.Public);
 
     private static RestoreJournal? Read(string path)
     {
         try
         {
-            return JsonSerializer.Deserialize<RestoreJournal>(File.ReadAllText(path), Json);
+            return Json.Deserialize<RestoreJournal>(File.ReadAllText(path));
         }
         catch (Exception none) when (none is FileNotFoundException or DirectoryNotFoundException)
         {

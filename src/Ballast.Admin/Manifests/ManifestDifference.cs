@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Ballast.Admin.Hosts;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Admin.Manifests;
@@ -49,7 +49,7 @@ public static class ManifestDifference
 
         static JsonObject[] PartsOf(V1Pod pod)
         {
-            var document = JsonNode.Parse(KubernetesJson.Serialize(pod))!;
+            var document = JsonCodec.Api.SerializeToNode(pod)!;
             var containers = document["spec"]!["containers"]!.AsArray();
             var component = containers[0]!.AsObject();
             containers.RemoveAt(0);

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiMachinery.Yaml;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Admin.Manifests;
@@ -84,9 +84,6 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
     /// <exception cref="ClusterException">A patch does not fit.</exception>
     public string Render()
     {
-        // The package writes some strings, such as 0x10, in a way that reads as a number.
-        if (Patches?.Has(Component) != true && Variables.Count + Volumes.Count == 0)
-            return KubernetesYaml.Serialize(Pod());
         var pod = Document();
         return YamlWriter.Write(Patches?.Apply(Component, pod) ?? pod);
     }
@@ -108,7 +105,7 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
             select pod["spec"]!["containers"]![0]![name]?.ToJsonString();
     }
 
-    private JsonObject Document() => JsonNode.Parse(KubernetesJson.Serialize(Pod()))!.AsObject();
+    private JsonObject Document() => JsonCodec.Api.SerializeToNode(Pod())!.AsObject();
 
     private V1Pod Pod() =>
         new V1Pod

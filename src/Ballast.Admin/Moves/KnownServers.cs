@@ -43,5 +43,5 @@ public sealed record KnownServers(IReadOnlyList<string> Backends, bool IsAnyRead
         }
     }
 
-    private sealed record State(IReadOnlyList<string> Backends);
+    internal sealed record State(IReadOnlyList<string> Backends);
 }

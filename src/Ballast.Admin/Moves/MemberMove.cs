@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Prerequisites;
 using Ballast.Admin.SelfRepair;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Processes;

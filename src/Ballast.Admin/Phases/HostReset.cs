@@ -2,7 +2,6 @@ using Ballast.Admin.Bird;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
-using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Client;

@@ -44,7 +44,11 @@ public sealed class NodeCordon(ApiClient api, string node, string run = "upgrade
             (annotations[_mark.Annotation], spec["unschedulable"]) = (sets ? "true" : null, sets ? true : null);
         if (parts.Label)
             labels[AssignedAddresses.ExcludeLabel] = sets ? _mark.Label : null;
-        var patch = new { metadata = new { annotations, labels }, spec };
+        var patch = new JsonObject
+        {
+            ["metadata"] = new JsonObject { ["annotations"] = annotations, ["labels"] = labels },
+            ["spec"] = spec,
+        };
         return parts == default
             ? Task.CompletedTask
             : Retry.IdempotentAsync(() => _nodes.MergePatchAsync(null, node, patch, cancel), cancel);

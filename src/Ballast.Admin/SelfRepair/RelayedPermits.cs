@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Ballast.Admin.Hosts;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
 
@@ -23,7 +23,7 @@ internal sealed class RelayedPermits(Func<EtcdClient> connect, HostPaths paths, 
     /// <summary>Longer than a control plane takes to look, and shorter than the lease.</summary>
     internal TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(20);
 
-    private sealed record Entry(PermitRequest Request, bool IsGranted);
+    internal sealed record Entry(PermitRequest Request, bool IsGranted);
 
     public Task RequireEnabledAsync(CancellationToken cancel)
     {
@@ -108,8 +108,7 @@ internal sealed class RelayedPermits(Func<EtcdClient> connect, HostPaths paths, 
         }
     }
 
-    private static byte[] Bytes(Entry entry) => JsonSerializer.SerializeToUtf8Bytes(entry, JsonSerializerOptions.Web);
+    private static byte[] Bytes(Entry entry) => JsonCodec.Web.SerializeToUtf8Bytes(entry);
 
-    private static Entry? Read(EtcdKeyValue? stored) =>
-        stored is null ? null : JsonSerializer.Deserialize<Entry>(stored.Value.Span, JsonSerializerOptions.Web);
+    private static Entry? Read(EtcdKeyValue? stored) => stored is null ? null : JsonCodec.Web.Deserialize<Entry>(stored.Value.Span);
 }

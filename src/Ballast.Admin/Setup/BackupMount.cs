@@ -44,5 +44,5 @@ public sealed class BackupMount(HostPaths host, string folder)
     private ClusterException Missing(string mount, string toAccept) =>
         new($"the backup target {folder} cannot be used: {mount} is not mounted; mount it, or if it is gone for good, {toAccept}");
 
-    private sealed record Seen(string Folder, string MountPoint);
+    internal sealed record Seen(string Folder, string MountPoint);
 }

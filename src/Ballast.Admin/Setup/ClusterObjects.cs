@@ -2,6 +2,7 @@ using System.Text.Json;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Client.Certificates;
 using Ballast.Client.Remediation;
@@ -31,6 +32,8 @@ public static class ClusterObjects
 
     /// <summary>Its key with kube-proxy's configuration, if the cluster has one. Every joining host may read this ConfigMap.</summary>
     private const string ProxyKey = "KubeProxyConfiguration";
+
+    private static readonly JsonCodec Strict = new(new(JsonSerializerDefaults.Strict));
 
     /// <summary>Creates the shared kubelet configuration, and lets nodes and joining hosts read it.</summary>
     public static async Task EnsureKubeletConfigurationAsync(ApiClient client, ClusterConfiguration cluster, CancellationToken cancel)
@@ -85,7 +88,7 @@ public static class ClusterObjects
         if (cluster.Dns is { Problem: null } dns && dns != DnsSettings.None)
             data[DnsSettings.Key] = dns.Render();
         if (cluster.AdditionalEndpoints.Count > 0)
-            data[AdditionalEndpointsKey] = JsonSerializer.Serialize(cluster.AdditionalEndpoints);
+            data[AdditionalEndpointsKey] = JsonCodec.Default.Serialize(cluster.AdditionalEndpoints);
         return data;
     }
 
@@ -223,7 +226,7 @@ public static class ClusterObjects
     {
         try
         {
-            return JsonSerializer.Deserialize<ApiEndpoint[]>(text, JsonSerializerOptions.Strict) ?? [];
+            return Strict.Deserialize<ApiEndpoint[]>(text) ?? [];
         }
         catch (JsonException damaged)
         {

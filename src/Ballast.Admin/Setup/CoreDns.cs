@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Nodes;
 using Ballast.Admin.Configuration;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using k8s;
 using k8s.Models;
@@ -114,7 +116,16 @@ internal sealed class CoreDns(ApiClient admin, ISteps steps)
         }
         else if (!found.Spec.Template.Spec.Containers.Any(container => container.Name == Name && container.Image == image))
         {
-            var patch = new { spec = new { template = new { spec = new { containers = new[] { new { name = Name, image } } } } } };
+            var patch = new JsonObject
+            {
+                ["spec"] = new JsonObject
+                {
+                    ["template"] = new JsonObject
+                    {
+                        ["spec"] = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["name"] = Name, ["image"] = image }) },
+                    },
+                },
+            };
             await Retry.IdempotentAsync(() => deployments.StrategicMergePatchAsync(Namespace, Name, patch, cancel), cancel);
         }
     }
@@ -134,7 +145,7 @@ internal sealed class CoreDns(ApiClient admin, ISteps steps)
             await RemoveAsync<V1ConfigMap>(Namespace, Name, cancel);
     }
 
-    private static T Parse<T>(string yaml) => KubernetesYaml.Deserialize<T>(yaml, strict: true);
+    private static T Parse<T>(string yaml) => ApiYaml.Deserialize<T>(yaml);
 
     private static bool IsOurs(IKubernetesObject<V1ObjectMeta> item) => item.GetLabel(ManagedBy) == "ballast";
 

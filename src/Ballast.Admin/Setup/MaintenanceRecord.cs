@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using k8s.Models;
 
@@ -40,7 +41,7 @@ public sealed record MaintenanceRecord(string Command, DateTime Since, IReadOnly
         {
             var left = hosts.ToDictionary(
                 entry => entry.Key[HostPrefix.Length..],
-                entry => JsonSerializer.Deserialize<HostProgress>(entry.Value, JsonSerializerOptions.Web) ?? throw new JsonException()
+                entry => JsonCodec.Web.Deserialize<HostProgress>(entry.Value) ?? throw new JsonException()
             );
             return left.Count == 0
                 ? null
@@ -78,11 +79,14 @@ public sealed record MaintenanceRecord(string Command, DateTime Since, IReadOnly
     public static Task NoteAsync(ApiClient api, string host, HostProgress? progress, CancellationToken cancel)
     {
         var data = new JsonObject { [HostPrefix + host] = progress is null ? null : TextOf(progress) };
-        return Retry.IdempotentAsync(() => api.Resources<V1ConfigMap>().MergePatchAsync(Namespace, Name, new { data }, cancel), cancel);
+        return Retry.IdempotentAsync(
+            () => api.Resources<V1ConfigMap>().MergePatchAsync(Namespace, Name, new JsonObject { ["data"] = data.DeepClone() }, cancel),
+            cancel
+        );
     }
 
     public static Task DeleteAsync(ApiClient api, CancellationToken cancel) =>
         api.Resources<V1ConfigMap>().DeleteIfExistsAsync(Namespace, Name, cancel);
 
-    private static string TextOf(HostProgress progress) => JsonSerializer.Serialize(progress, JsonSerializerOptions.Web);
+    private static string TextOf(HostProgress progress) => JsonCodec.Web.Serialize(progress);
 }

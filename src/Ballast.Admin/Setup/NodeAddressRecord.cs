@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Ballast.Client;
 using Ballast.Client.Nodes;
 using k8s.Models;
@@ -25,7 +24,7 @@ public sealed class NodeAddressRecord(ApiClient api)
             },
             cancel
         );
-        var patch = JsonSerializer.Serialize(new { data = entries });
+        var patch = new V1ConfigMap { Data = entries.ToDictionary() };
         await Retry.IdempotentAsync(() => _maps.MergePatchAsync(NodeAddresses.Namespace, NodeAddresses.Name, patch, cancel), cancel);
     }
 }

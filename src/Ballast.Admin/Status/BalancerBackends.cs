@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using Ballast.Admin.LoadBalancers;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Http;
 
 namespace Ballast.Admin.Status;
@@ -13,8 +14,8 @@ public static class BalancerBackends
     {
         using var http = new HttpClient(new HttpTransport().CreateHandler());
         var url = new Uri($"http://{new IPEndPoint(address, HostBalancer.StatusPort)}/status");
-        return (await http.GetFromJsonAsync<Answer>(url, cancel))?.Backends ?? [];
+        return (await http.GetFromJsonAsync(url, JsonCodec.Web.TypeInfo<Answer>(), cancel))?.Backends ?? [];
     }
 
-    private sealed record Answer(List<BackendStatus> Backends);
+    internal sealed record Answer(List<BackendStatus> Backends);
 }

@@ -16,7 +16,7 @@ public static class BypassedWebhooks
         foreach (var kind in new[] { "mutatingwebhookconfiguration", "validatingwebhookconfiguration" })
         {
             var path = $"apis/admissionregistration.k8s.io/v1/{kind}s?resourceVersion=0";
-            var list = await api.GetAsync<ResourceList<V1ValidatingWebhookConfiguration>>(path, cancel);
+            var list = await api.GetAsync<V1ValidatingWebhookConfigurationList>(path, cancel);
             all.AddRange(list.Items.Select(c => c with { Kind = kind }));
         }
         return all;

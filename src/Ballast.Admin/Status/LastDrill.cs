@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using k8s.Autorest;
 using k8s.Models;
@@ -27,10 +28,10 @@ public sealed record LastDrill(string Scenario, bool Passed, DateTimeOffset Fini
     public async Task<V1ConfigMap> SaveAsync(ApiClient api, CancellationToken cancel)
     {
         var maps = api.Resources<V1ConfigMap>();
-        var data = new Dictionary<string, string> { [Scenario] = JsonSerializer.Serialize(this, JsonSerializerOptions.Web) };
+        var data = new Dictionary<string, string> { [Scenario] = JsonCodec.Web.Serialize(this) };
         try
         {
-            return await maps.MergePatchAsync(Namespace, Name, new { data }, cancel);
+            return await maps.MergePatchAsync(Namespace, Name, new V1ConfigMap { Data = data }, cancel);
         }
         catch (HttpOperationException first) when (first.IsNotFound)
         {
@@ -43,9 +44,7 @@ public sealed record LastDrill(string Scenario, bool Passed, DateTimeOffset Fini
     {
         try
         {
-            return JsonSerializer.Deserialize<LastDrill>(json, JsonSerializerOptions.Web) is { Scenario: not null, Reason: not null } drill
-                ? drill
-                : null;
+            return JsonCodec.Web.Deserialize<LastDrill>(json) is { Scenario: not null, Reason: not null } drill ? drill : null;
         }
         catch (JsonException)
         {

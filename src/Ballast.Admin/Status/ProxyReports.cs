@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Setup;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.VirtualAddresses;
 
@@ -95,7 +96,7 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
         {
             using var answer = await http.GetAsync(new Uri($"http://{new IPEndPoint(address, port)}/readyz?verbose"), cancel);
             return answer.StatusCode is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable
-                ? await answer.Content.ReadFromJsonAsync<Report>(cancel)
+                ? await answer.Content.ReadFromJsonAsync(JsonCodec.Web.TypeInfo<Report>(), cancel)
                 : null;
         }
         catch (HttpRequestException refused)
@@ -114,7 +115,7 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
     }
 
     /// <summary>An older kube-proxy gives only the first.</summary>
-    private sealed record Report(
+    internal sealed record Report(
         bool? Healthy,
         string? Reason,
         List<string>? Unreachable,

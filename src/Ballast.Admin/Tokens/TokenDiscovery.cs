@@ -1,8 +1,8 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.Waiting;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Admin.Tokens;
@@ -88,7 +88,7 @@ internal sealed class TokenDiscovery(string endpoint, BootstrapToken token, IRea
             ClockDifference = theirs - time.GetUtcNow();
         if (answer.StatusCode != HttpStatusCode.OK)
             throw new NotYetException($"it answered {(int)answer.StatusCode} when asked for {ClusterInfo.Namespace}/{ClusterInfo.Name}");
-        var data = KubernetesJson.Deserialize<V1ConfigMap>(await answer.Content.ReadAsStringAsync(cancel)).Data
+        var data = JsonCodec.Api.Deserialize<V1ConfigMap>(await answer.Content.ReadAsStringAsync(cancel))!.Data
             ?? new Dictionary<string, string>();
         if (!data.TryGetValue(ClusterInfo.ContentKey, out var content))
             throw new NotYetException($"{ClusterInfo.Namespace}/{ClusterInfo.Name} holds no kubeconfig");

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.Upgrades;
@@ -21,7 +22,7 @@ internal sealed class DaemonBackup(HostPaths paths, Daemon target)
     public void Keep(IReadOnlyList<string> running) =>
         AtomicFile.Write(
             Location,
-            JsonSerializer.Serialize(new Kept(running, DefinitionOf(target, running), DefinitionOf(target.Requires, running))),
+            JsonCodec.Default.Serialize(new Kept(running, DefinitionOf(target, running), DefinitionOf(target.Requires, running))),
             AtomicFile.Secret
         );
 
@@ -31,7 +32,7 @@ internal sealed class DaemonBackup(HostPaths paths, Daemon target)
     {
         try
         {
-            return JsonSerializer.Deserialize<Kept>(File.ReadAllText(Location)) is { Command: [var program, ..] } kept
+            return JsonCodec.Default.Deserialize<Kept>(File.ReadAllText(Location)) is { Command: [var program, ..] } kept
                 ? target with
                 {
                     Command = kept.Command,
@@ -71,5 +72,5 @@ internal sealed class DaemonBackup(HostPaths paths, Daemon target)
             ? text
             : null;
 
-    private sealed record Kept(IReadOnlyList<string> Command, string? Definition, string? RequiredDefinition);
+    internal sealed record Kept(IReadOnlyList<string> Command, string? Definition, string? RequiredDefinition);
 }

@@ -48,7 +48,7 @@ internal sealed class DowngradeCheck(string kubeconfig, ISteps steps)
         };
     }
 
-    private sealed record Report(IReadOnlyList<Use> Items);
+    internal sealed record Report(IReadOnlyList<Use> Items);
 
-    private sealed record Use(string Resource, string Namespace, string Name, string Uses);
+    internal sealed record Use(string Resource, string Namespace, string Name, string Uses);
 }

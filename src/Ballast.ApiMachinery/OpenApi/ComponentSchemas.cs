@@ -15,7 +15,7 @@ internal sealed class ComponentSchemas(SchemaCatalog catalog)
 
     private readonly SortedDictionary<string, JsonObject> _schemas = new(StringComparer.Ordinal);
 
-    public static JsonArray QuantityTypes => [new JsonObject { ["type"] = "string" }, new JsonObject { ["type"] = "number" }];
+    public static JsonArray QuantityTypes => new(new JsonObject { ["type"] = "string" }, new JsonObject { ["type"] = "number" });
 
     public JsonObject ToJson() => new(_schemas.Select(s => KeyValuePair.Create(s.Key, (JsonNode?)s.Value)));
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Protobuf;
@@ -141,7 +140,7 @@ internal static class OpenApiV2Protobuf
     private static WireWriter Any(JsonNode? value)
     {
         var message = new WireWriter();
-        message.Text(2, (value?.ToJsonString(JsonSerializerOptions.Default) ?? "null") + "\n");
+        message.Text(2, (value?.ToJsonString() ?? "null") + "\n");
         return message;
     }
 

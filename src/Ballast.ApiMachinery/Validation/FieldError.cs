@@ -113,10 +113,14 @@ public sealed record FieldError(FieldErrorType Type, string Field, string Messag
         value switch
         {
             null => "null",
-            string text => JsonSerializer.Serialize(text, Plain),
+            string text => JsonValue.Create(text).ToJsonString(Plain),
             bool flag => flag ? "true" : "false",
             JsonNode node => node.ToJsonString(Plain),
             IFormattable number => number.ToString(null, CultureInfo.InvariantCulture),
-            _ => JsonSerializer.Serialize(value, Plain),
+            System.Collections.IDictionary map =>
+                $"{{{string.Join(',', map.Keys.Cast<object>().Select(key => $"{Quote($"{key}")}:{Quote(map[key])}"))}}}",
+            System.Collections.IEnumerable items => $"[{string.Join(',', items.Cast<object?>().Select(Quote))}]",
+            JsonElement element => element.GetRawText(),
+            _ => Quote(value.ToString()),
         };
 }

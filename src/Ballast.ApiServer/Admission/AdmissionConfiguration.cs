@@ -74,10 +74,10 @@ public sealed class AdmissionConfiguration
             : null;
     }
 
-    private sealed record Document
+    internal sealed record Document
     {
         public IReadOnlyList<Plugin> Plugins { get; init; } = [];
     }
 
-    private sealed record Plugin(string Name = "", string Path = "", JsonObject? Configuration = null);
+    internal sealed record Plugin(string Name = "", string Path = "", JsonObject? Configuration = null);
 }

@@ -1,6 +1,6 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
@@ -91,14 +91,14 @@ internal sealed class AuthenticationPublisher(
     {
         var data = new JsonObject
         {
-            ["requestheader-allowed-names"] = JsonSerializer.Serialize(headers.AllowedNames),
+            ["requestheader-allowed-names"] = JsonCodec.Default.Serialize(headers.AllowedNames),
             ["requestheader-client-ca-file"] = proxies.Certificates.ExportCertificatePems() + "\n",
-            ["requestheader-extra-headers-prefix"] = JsonSerializer.Serialize(headers.ExtraHeaderPrefixes),
-            ["requestheader-group-headers"] = JsonSerializer.Serialize(headers.GroupHeaders),
-            ["requestheader-username-headers"] = JsonSerializer.Serialize(headers.UsernameHeaders),
+            ["requestheader-extra-headers-prefix"] = JsonCodec.Default.Serialize(headers.ExtraHeaderPrefixes),
+            ["requestheader-group-headers"] = JsonCodec.Default.Serialize(headers.GroupHeaders),
+            ["requestheader-username-headers"] = JsonCodec.Default.Serialize(headers.UsernameHeaders),
         };
         if (headers.UidHeaders.Count > 0)
-            data["requestheader-uid-headers"] = JsonSerializer.Serialize(headers.UidHeaders);
+            data["requestheader-uid-headers"] = JsonCodec.Default.Serialize(headers.UidHeaders);
         if (clients is not null)
             data.Insert(0, "client-ca-file", clients.Certificates.ExportCertificatePems() + "\n");
         return data;

@@ -1,7 +1,7 @@
 using System.Net;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.ApiServer.Configuration;
 
@@ -34,7 +34,7 @@ internal sealed class KubeconfigWebhook(WebhookKubeconfig kubeconfig, TimeProvid
             ["metadata"] = new JsonObject(),
             ["spec"] = spec,
         };
-        var answer = await PostAsync(JsonSerializer.SerializeToUtf8Bytes(review), cancel);
+        var answer = await PostAsync(JsonCodec.Default.SerializeToUtf8Bytes(review), cancel);
         try
         {
             return JsonText.Parse(answer) is JsonObject document

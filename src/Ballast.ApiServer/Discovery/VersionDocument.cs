@@ -21,7 +21,7 @@ internal static class VersionDocument
             ["gitVersion"] = version.GitVersion,
             ["gitCommit"] = "",
             ["gitTreeState"] = "clean",
-            ["buildDate"] = File.GetLastWriteTimeUtc(typeof(VersionDocument).Assembly.Location)
+            ["buildDate"] = File.GetLastWriteTimeUtc(Environment.ProcessPath!)
                 .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", System.Globalization.CultureInfo.InvariantCulture),
             // The field says what runs the server; there is no Go here.
             ["goVersion"] = $"dotnet{Environment.Version}",

@@ -2,10 +2,10 @@ using System.Buffers;
 using System.IO.Compression;
 using System.IO.Pipelines;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Protobuf;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ApiServer.Registry;
 using Ballast.ComponentBase.Serving;
@@ -22,12 +22,14 @@ internal static class Answer
     /// <summary>Below this, compressing costs more than it saves; upstream's figure.</summary>
     private const int CompressFrom = 128 * 1024;
 
-    private static readonly JsonSerializerOptions Indented = new()
-    {
-        WriteIndented = true,
-        MaxDepth = JsonText.StoredDepth,
-        Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
+    private static readonly JsonCodec Indented = new(
+        new()
+        {
+            WriteIndented = true,
+            MaxDepth = JsonText.StoredDepth,
+            Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        }
+    );
 
     /// <summary>Sends one JSON value, converted to <paramref name="format"/>.</summary>
     public static Task JsonAsync(ApiRequest request, int code, ReadOnlyMemory<byte> json, WireFormat format = WireFormat.Json) =>
@@ -162,8 +164,7 @@ internal static class Answer
     private static byte[] Yaml(ReadOnlySpan<byte> json) =>
         Encoding.UTF8.GetBytes(YamlWriter.Write(JsonNode.Parse(json, null, JsonText.Stored)!));
 
-    private static byte[] Pretty(ReadOnlySpan<byte> json) =>
-        JsonSerializer.SerializeToUtf8Bytes(JsonNode.Parse(json, null, JsonText.Stored), Indented);
+    private static byte[] Pretty(ReadOnlySpan<byte> json) => Indented.SerializeToUtf8Bytes(JsonNode.Parse(json, null, JsonText.Stored));
 
     /// <summary>RFC 7234's warning: code, no agent, and the quoted sentence without what a header cannot hold.</summary>
     private static string Quote(string warning)

@@ -62,7 +62,7 @@ internal sealed class WritePreparation(ResourceDefinition definition, TimeProvid
         CheckPreconditions(request, strategy, document, old);
         // Both lists reset the record, but the typed form has no empty one.
         if (document.Metadata["managedFields"] is JsonArray sent && !Unopened.TryGet(sent, out _) && sent.Count == 0)
-            sent.Add(new JsonObject());
+            sent.Add((JsonNode)new JsonObject());
         // Differences caused only by a change to the kind itself are not the client's.
         strategy.BringUpToDate(old);
         // A spec that a client has sent was opened by its checks. Admission sees that one with its defaults.

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Storage;
 using Ballast.ComponentBase.Revocations;
@@ -19,9 +19,15 @@ internal static class CertificateRecords
     public static GroupResource Resource { get; } = new(ValueCodec.PlainGroup, "certificates");
 
     public static byte[] Encode<T>(string key, T record) =>
-        JsonSerializer.SerializeToUtf8Bytes(new { metadata = new { name = key.Split('/')[^1] }, spec = record }, RevocationApi.Json);
+        RevocationApi.Json.SerializeToUtf8Bytes(
+            new JsonObject
+            {
+                ["metadata"] = new JsonObject { ["name"] = key.Split('/')[^1] },
+                ["spec"] = RevocationApi.Json.SerializeToNode(record),
+            }
+        );
 
-    public static T Decode<T>(StoredObject stored) => JsonSerializer.Deserialize<Stored<T>>(stored.Json.Span, RevocationApi.Json)!.Spec;
+    public static T Decode<T>(StoredObject stored) => RevocationApi.Json.Deserialize<Stored<T>>(stored.Json.Span)!.Spec;
 
-    private sealed record Stored<T>(T Spec);
+    internal sealed record Stored<T>(T Spec);
 }

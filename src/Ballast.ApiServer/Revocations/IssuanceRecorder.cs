@@ -73,5 +73,5 @@ internal sealed class IssuanceRecorder(IObjectStore records, CertificateAuthorit
 
     private static string PathOf(string key) => $"{RevocationApi.StoragePrefix}/{key}";
 
-    private sealed record Request(IReadOnlyList<string> Parents);
+    internal sealed record Request(IReadOnlyList<string> Parents);
 }

@@ -109,7 +109,7 @@ internal sealed class RequestTracing : IDisposable
         return (collector!, read.SamplingRatePerMillion);
     }
 
-    private sealed record TracingConfiguration
+    internal sealed record TracingConfiguration
     {
         public string Endpoint { get; init; } = "localhost:4317";
 

@@ -2,10 +2,10 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
-using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -116,13 +116,13 @@ internal sealed class StorageVersionPublisher(
 
         JsonObject WithOwn(JsonObject? current)
         {
-            var status = KubernetesJson.Deserialize<V1alpha1StorageVersionStatus>(current!["status"]?.ToJsonString() ?? "{}");
+            var status = JsonCodec.Api.Deserialize<V1alpha1StorageVersionStatus>(current!["status"]?.ToJsonString() ?? "{}")!;
             var reports = (status.StorageVersions ?? [])
                 .Where(r => r.ApiServerID != Id)
                 .Append(own)
                 .OrderBy(r => r.ApiServerID, StringComparer.Ordinal);
-            current["status"] = JsonNode.Parse(
-                KubernetesJson.Serialize(StorageVersionStatus.With(status, [.. reports], time.GetUtcNow().UtcDateTime))
+            current["status"] = JsonCodec.Api.SerializeToNode(
+                StorageVersionStatus.With(status, [.. reports], time.GetUtcNow().UtcDateTime)
             );
             return current;
         }

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Ballast.Admin.Configuration;
+using Ballast.ApiMachinery.Serialization;
 using k8s.Models;
 
 namespace Ballast.Apply.AddOns;
@@ -168,5 +168,5 @@ internal sealed class IngressManifest(IngressSettings settings, IReadOnlyList<st
 
     private static bool IsTolerable(V1Taint taint) => taint.Effect == "PreferNoSchedule";
 
-    private static string Json<T>(T value) => JsonSerializer.Serialize(value);
+    private static string Json<T>(T value) => JsonCodec.Default.Serialize(value);
 }

@@ -1,8 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Revocations;
 using Ballast.Client;
@@ -45,8 +47,9 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
     {
         try
         {
-            var request = await JsonSerializer.DeserializeAsync<Request>(input, cancellationToken: cancel) ?? throw new JsonException();
-            await JsonSerializer.SerializeAsync(output, await RunAsync(request, cancel), cancellationToken: cancel);
+            var request = await JsonSerializer.DeserializeAsync(input, JsonCodec.Default.TypeInfo<Request>(), cancel)
+                ?? throw new JsonException();
+            await JsonSerializer.SerializeAsync(output, await RunAsync(request, cancel), request.AnswerType, cancel);
         }
         catch (Exception other) when (other is JsonException or NotSupportedException)
         {
@@ -170,6 +173,8 @@ internal abstract record Request
     /// <summary>For how long the user lets it wait, beside the usual limit for its work.</summary>
     internal virtual TimeSpan Waits => TimeSpan.Zero;
 
+    internal abstract JsonTypeInfo AnswerType { get; }
+
     internal abstract Task<object> AnswerAsync(HostAgent agent, CancellationToken cancel);
 }
 
@@ -177,6 +182,8 @@ internal abstract record Request
 internal abstract record Request<TAnswer> : Request
     where TAnswer : notnull
 {
+    internal sealed override JsonTypeInfo AnswerType => JsonCodec.Default.TypeInfo<TAnswer>();
+
     internal sealed override async Task<object> AnswerAsync(HostAgent agent, CancellationToken cancel) => await RunAsync(agent, cancel);
 
     protected abstract Task<TAnswer> RunAsync(HostAgent agent, CancellationToken cancel);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Facts;
 using Ballast.Client;
 using k8s.Autorest;
@@ -25,7 +26,7 @@ internal sealed record LabelNodes(IReadOnlyDictionary<string, NodeMetadata> Node
         try
         {
             var noted = node.GetAnnotation(Annotation) is { } text
-                ? JsonSerializer.Deserialize<NodeMetadata>(text, JsonSerializerOptions.Web)
+                ? JsonCodec.Web.Deserialize<NodeMetadata>(text)
                 : RecordedByUp(node, usual);
             return noted is { Labels: not null, Taints: not null } ? OnlyPossible(noted) : usual;
         }
@@ -71,7 +72,7 @@ internal sealed record LabelNodes(IReadOnlyDictionary<string, NodeMetadata> Node
             var next = MetadataOf(node).With(wanted, ManagedOf(node));
             var had = node.Spec?.Taints ?? [];
             node.Metadata.Labels = next.Labels.ToDictionary();
-            node.SetAnnotation(Annotation, JsonSerializer.Serialize(wanted, JsonSerializerOptions.Web));
+            node.SetAnnotation(Annotation, JsonCodec.Web.Serialize(wanted));
             (node.Spec ??= new()).Taints =
             [
                 .. next.Taints.Select(taint =>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Facts;
 using Ballast.Client;
 using k8s.Models;
@@ -14,12 +15,14 @@ internal sealed record RecordApply(AppliedFile Run) : Request<bool>
     private const string Key = "history";
     private const int MostKept = 100;
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-        Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web)
+        {
+            RespectNullableAnnotations = true,
+            RespectRequiredConstructorParameters = true,
+            Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        }
+    );
 
     /// <summary>The oldest first.</summary>
     public static async Task<IReadOnlyList<AppliedFile>> HistoryAsync(ApiClient api, ISteps steps, CancellationToken cancel)
@@ -29,7 +32,7 @@ internal sealed record RecordApply(AppliedFile Run) : Request<bool>
         {
             try
             {
-                runs.Add(JsonSerializer.Deserialize<AppliedFile>(line, Json));
+                runs.Add(Json.Deserialize<AppliedFile>(line));
             }
             catch (JsonException damaged)
             {
@@ -42,7 +45,7 @@ internal sealed record RecordApply(AppliedFile Run) : Request<bool>
     protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();
-        var lines = (await LinesAsync(api, cancel)).Union([JsonSerializer.Serialize(Run, Json)]).TakeLast(MostKept);
+        var lines = (await LinesAsync(api, cancel)).Union([Json.Serialize(Run)]).TakeLast(MostKept);
         var map = new V1ConfigMap
         {
             Metadata = new() { Name = Name, NamespaceProperty = Namespace },

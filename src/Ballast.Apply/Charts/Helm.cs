@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Ballast.Admin;
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Charts;

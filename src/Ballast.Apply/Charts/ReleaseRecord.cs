@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.Apply.AddOns;
 using k8s.Models;
@@ -84,7 +85,7 @@ internal sealed class ReleaseRecord(V1Secret secret)
     {
         using var packed = new MemoryStream();
         using (var gzip = new GZipStream(packed, CompressionLevel.Optimal))
-            JsonSerializer.Serialize(gzip, Release);
+            gzip.Write(JsonCodec.Default.SerializeToUtf8Bytes(Release));
         secret.Data["release"] = Encoding.ASCII.GetBytes(Convert.ToBase64String(packed.ToArray()));
         return secret;
     }

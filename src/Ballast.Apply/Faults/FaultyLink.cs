@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.NetworkInformation;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Faults;

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Maintenance;
 using Ballast.Client;
 using Ballast.ComponentBase.Processes;
@@ -14,7 +15,12 @@ namespace Ballast.Apply.Faults;
 /// <param name="program">Full path of the ballast executable.</param>
 public sealed class MachineFaults(string program, DrillImage image, TimeProvider time)
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { Converters = { new JsonStringEnumConverter() } };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web)
+        {
+            Converters = { new JsonStringEnumConverter<FaultAction>(), new JsonStringEnumConverter<ComponentSignal>() },
+        }
+    );
 
     private readonly HostPaths _paths = new("/");
 
@@ -28,16 +34,16 @@ public sealed class MachineFaults(string program, DrillImage image, TimeProvider
         var asked = Read(request);
         if (!SystemdUnit.IsUsedOn(_paths))
             throw new ClusterException("this machine has no systemd, which would undo a fault if the drill were lost");
-        return JsonSerializer.Serialize(await AnswerAsync(asked, cancel), Json);
+        return Json.Serialize(await AnswerAsync(asked, cancel));
     }
 
-    internal static string[] Arguments(FaultRequest request) => ["drill", "inject", JsonSerializer.Serialize(request, Json)];
+    internal static string[] Arguments(FaultRequest request) => ["drill", "inject", Json.Serialize(request)];
 
     private static FaultRequest Read(string request)
     {
         try
         {
-            return JsonSerializer.Deserialize<FaultRequest>(request, Json) ?? throw new JsonException("it is null");
+            return Json.Deserialize<FaultRequest>(request) ?? throw new JsonException("it is null");
         }
         catch (JsonException wrong)
         {

@@ -1,9 +1,9 @@
 using System.Text;
-using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
@@ -65,7 +65,7 @@ internal sealed class EtcdClients(ClusterMachines machines, ISteps steps)
         var server = _facts[Planes[0]].ApiServer!;
         var keys = server.KeyNames is null ? null : await WriteAsync("encryption-keys.json", server.KeyNames);
         var needs = new ApiServerNeeds(server.Prefix, await WriteAsync("ca.crt", server.Ca), keys, Revision);
-        return [ApiServerNeeds.Flag, JsonSerializer.Serialize(needs)];
+        return [ApiServerNeeds.Flag, JsonCodec.Default.Serialize(needs)];
 
         async Task<string> WriteAsync(string name, string text)
         {

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Text.Json;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Ssh;
 using Ballast.ComponentBase.Processes;
@@ -43,8 +44,8 @@ public sealed class HostBallast(SshHost host, Action<string>? warn = null)
         var agent = inTurn ? InTurn([HostAgent.Command]) : new(Program, HostAgent.Command);
         try
         {
-            return JsonSerializer.Deserialize<T>(
-                await OutputAsync(agent with { Input = JsonSerializer.Serialize<Request>(request) }, cancel, request.Waits)
+            return JsonCodec.Default.Deserialize<T>(
+                await OutputAsync(agent with { Input = JsonCodec.Default.Serialize<Request>(request) }, cancel, request.Waits)
             )!;
         }
         catch (ClusterException failed) when (OwnBuild is null)
@@ -83,7 +84,7 @@ public sealed class HostBallast(SshHost host, Action<string>? warn = null)
             throw Failure(reply);
         try
         {
-            return JsonSerializer.Deserialize<T>(reply.Output, JsonSerializerOptions.Web)!;
+            return JsonCodec.Web.Deserialize<T>(reply.Output)!;
         }
         catch (JsonException wrong)
         {

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Ballast.Admin.Hosts;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Ssh;
 
 namespace Ballast.Apply.Operations;
@@ -16,6 +16,6 @@ internal static class HostJournals
 
     private static async Task<RestoreJournal?> ReadAsync(SshHost host, string name, CancellationToken cancel) =>
         await host.ReadFileAsync(Path.Combine(host.Paths.RestoreFolder, name), cancel) is { } json
-            ? JsonSerializer.Deserialize<RestoreJournal>(json, JsonSerializerOptions.Web)
+            ? JsonCodec.Web.Deserialize<RestoreJournal>(json)
             : null;
 }

@@ -74,5 +74,5 @@ public static class MachineCertificates
         ];
     }
 
-    private sealed record Row(string Name, DateTimeOffset ExpirationDate, string CaName, bool ExternallyManaged);
+    internal sealed record Row(string Name, DateTimeOffset ExpirationDate, string CaName, bool ExternallyManaged);
 }

@@ -26,5 +26,5 @@ public sealed class MachineImages(SshHost host)
             : throw _ballast.Failure(reply);
     }
 
-    private sealed record Listed(string Image);
+    internal sealed record Listed(string Image);
 }

@@ -100,7 +100,7 @@ public sealed class MachineSnapshots(ClusterMachines machines)
             : throw new ClusterException($"{host.Name} has no backup {name}") { Hint = $"ballast etcd snapshot list{machines.Flags}" };
     }
 
-    private sealed record Listed(string Name, string File);
+    internal sealed record Listed(string Name, string File);
 }
 
 /// <param name="Copy">The folder to delete afterwards; null for the user's own file.</param>

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Text;
-using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Status;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Ssh;
 using Ballast.Monitoring.Doctor;
@@ -62,7 +62,7 @@ public sealed class MachineStatus(ClusterMachines machines)
             try
             {
                 return await new HostBallast(host).AskAsync<Diagnosis>(
-                    etcd is [] ? ["doctor"] : ["doctor", "--etcd-hosts", JsonSerializer.Serialize(etcd)],
+                    etcd is [] ? ["doctor"] : ["doctor", "--etcd-hosts", JsonCodec.Default.Serialize(etcd)],
                     token
                 );
             }

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Ssh;
 using Ballast.Backups.Restore;
 
@@ -15,7 +15,7 @@ internal static class RestorePrompt
         var then = $"Then       every other member is replaced with a copy of that of {host}";
         if (shown.TextsOf(MessageCodes.RestorePlan) is not [.., var json])
             return LegacyMessages.RestorePlanIn(shown.Output, source, from, then);
-        var plan = JsonSerializer.Deserialize<RestorePlan>(json, JsonSerializerOptions.Web)! with { From = from };
+        var plan = JsonCodec.Web.Deserialize<RestorePlan>(json)! with { From = from };
         return [.. plan.Lines(then)];
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Certificates;
 using Ballast.Admin.Hosts;
@@ -54,7 +53,7 @@ internal sealed record RenewCertificates(HeldCertificate[] Old, string Authoriti
     {
         var revoked = AddRevocations.FolderOf(agent).Read();
         var noted = File.Exists(NoteOf(agent))
-            ? JsonSerializer.Deserialize<ClientCertificate[]>(File.ReadAllText(NoteOf(agent)), RevocationApi.Json)
+            ? RevocationApi.Json.Deserialize<ClientCertificate[]>(File.ReadAllText(NoteOf(agent)))
             : null;
         return [.. noted?.Where(certificate => !revoked.Covers(certificate)) ?? []];
     }

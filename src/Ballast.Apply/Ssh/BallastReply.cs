@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Ssh;
@@ -39,9 +40,7 @@ internal sealed class BallastReply(ProcessResult result)
     {
         try
         {
-            return line is ['{', ..] && JsonSerializer.Deserialize<CommandMessage>(line, JsonSerializerOptions.Web) is { Text: not null } m
-                ? [m]
-                : [];
+            return line is ['{', ..] && JsonCodec.Web.Deserialize<CommandMessage>(line) is { Text: not null } m ? [m] : [];
         }
         catch (JsonException)
         {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Ballast.Admin;
 using Ballast.ComponentBase.Revocations;
 
@@ -48,7 +47,7 @@ public static class LatestRevocations
         // No object's key has these three parts: a custom resource's group has a dot.
         static bool IsRevocation(string key) => key.Contains("/" + Keys, StringComparison.Ordinal);
 
-        void Take(ReadOnlyMemory<byte> value) => found.Add(StoredValue.Parse(value)!["spec"].Deserialize<Revocation>(RevocationApi.Json)!);
+        void Take(ReadOnlyMemory<byte> value) => found.Add(RevocationApi.Json.Deserialize<Revocation>(StoredValue.Parse(value)!["spec"])!);
 
         async Task TryAsync(Func<Task> read)
         {

@@ -1,6 +1,6 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client.Fencing;
 using Ballast.Etcd;
 
@@ -20,7 +20,7 @@ internal sealed class StoredFencing(EncryptedNodes encryptedNodes, ISteps steps)
             if (StoredValue.Parse(stored.Value) is not { } node)
                 encrypted.Add(stored);
             else if (Remove(node))
-                await keys.PutAsync(stored.Key, JsonSerializer.SerializeToUtf8Bytes(node), cancel);
+                await keys.PutAsync(stored.Key, JsonCodec.Default.SerializeToUtf8Bytes(node), cancel);
         }
         if (encrypted.Count == 0)
             return;

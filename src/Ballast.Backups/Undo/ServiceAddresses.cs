@@ -72,7 +72,13 @@ internal static class ServiceAddresses
         var inUse = others.SelectMany(other => other.Status?.LoadBalancer?.Ingress ?? []).Select(entry => entry.Ip).OfType<string>();
         if (inUse.Intersect(ingress.Select(entry => $"{entry!["ip"]}")).FirstOrDefault() is { } taken)
             return $"another Service has its external address {taken}";
-        await services.MergePatchAsync(past.Id.Namespace, past.Id.Name, new { status = past.Document["status"] }, cancel, "status");
+        await services.MergePatchAsync(
+            past.Id.Namespace,
+            past.Id.Name,
+            new JsonObject { ["status"] = past.Document["status"]?.DeepClone() },
+            cancel,
+            "status"
+        );
         return null;
     }
 

@@ -1,3 +1,4 @@
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Caching;
 using Ballast.ComponentBase.Serving;
 using k8s;
@@ -24,7 +25,7 @@ internal sealed class ReviewCache<T>(ApiClient api, Func<T, bool> isGranted, Fun
     /// <summary>Only the part of the answer that <paramref name="keep"/> returns stays in memory.</summary>
     public async Task<T> AskAsync(T review, Func<T, T> keep)
     {
-        var key = KubernetesJson.Serialize(review);
+        var key = JsonCodec.Api.Serialize(review);
         var wasGranted = _granted.TryGetLast(key, out var known, out var isExpired);
         if ((wasGranted && !isExpired) || _refused.TryGet(key, out known))
             return known!;

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Threading.Channels;
 using Ballast.ApiMachinery.Objects;
 using k8s.Autorest;
@@ -136,11 +137,11 @@ public sealed class EventRecorder : IEventRecorder, IAsyncDisposable
 
     private async Task<bool> TryRaiseAsync(Occurrence occurrence, EventSeries series, CancellationToken cancel)
     {
-        var patch = new
+        var patch = new JsonObject
         {
-            count = series.Count,
-            lastTimestamp = KubernetesTime.Format(occurrence.At),
-            message = occurrence.Message,
+            ["count"] = series.Count,
+            ["lastTimestamp"] = KubernetesTime.Format(occurrence.At),
+            ["message"] = occurrence.Message,
         };
         try
         {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client.Nodes;
 using k8s.Models;
 
@@ -34,10 +35,7 @@ public sealed record FencingPromise(string Id, IReadOnlyList<KubeletAddress> Pee
     {
         try
         {
-            if (
-                text is null
-                || JsonSerializer.Deserialize<Stored>(text, JsonSerializerOptions.Web) is not ({ } id, { } peers, [_, ..] pods, var taint)
-            )
+            if (text is null || JsonCodec.Web.Deserialize<Stored>(text) is not ({ } id, { } peers, [_, ..] pods, var taint))
                 return null;
             List<KubeletAddress> known = [.. peers.Select(KubeletAddress.Parse).OfType<KubeletAddress>().DistinctBy(peer => peer.Node)];
             return known.Count == peers.Length && known.Count <= FencingMarks.MostPeers
@@ -50,8 +48,7 @@ public sealed record FencingPromise(string Id, IReadOnlyList<KubeletAddress> Pee
         }
     }
 
-    public override string ToString() =>
-        JsonSerializer.Serialize(new Stored(Id, [.. Peers.Select(peer => $"{peer}")], [.. Pods], Taint), JsonSerializerOptions.Web);
+    public override string ToString() => JsonCodec.Web.Serialize(new Stored(Id, [.. Peers.Select(peer => $"{peer}")], [.. Pods], Taint));
 
-    private sealed record Stored(string? Id, string[]? Peers, string[]? Pods, string? Taint);
+    internal sealed record Stored(string? Id, string[]? Peers, string[]? Pods, string? Taint);
 }

@@ -31,7 +31,7 @@ public sealed class Informer<T> : IInformer
     private readonly Reflector<T> _reflector;
     private readonly GroupVersionResource _resource;
     private readonly ILogger _logger;
-    private readonly Dictionary<ObjectKey, string> _leftOut = []; // with the resourceVersion that was logged
+    private readonly Dictionary<ObjectKey, V1ObjectMeta> _leftOut = []; // as they were logged
     private readonly List<Handler> _handlers = [];
     private readonly Queue<(Action<Handler, T?, T?> Notify, T? Was, T? Now)> _news = []; // in the store, but handlers not yet notified
     private readonly Queue<T> _added = []; // the same for new objects
@@ -89,6 +89,13 @@ public sealed class Informer<T> : IInformer
 
     /// <summary>One handler for every change: it gets the newest state, for a delete the last one.</summary>
     public void AddHandler(Action<T> changed) => AddHandler(changed, (_, now) => changed(now), changed);
+
+    /// <summary>Also hears of the objects that are left out of the store.</summary>
+    public void AddMetadataHandler(Action<V1ObjectMeta> seen, Action<V1ObjectMeta> gone)
+    {
+        AddHandler(item => seen(item.Metadata), (_, item) => seen(item.Metadata), item => gone(item.Metadata));
+        _handlers[^1] = _handlers[^1] with { LeftOut = seen, LeftOutGone = gone };
+    }
 
     /// <summary>
     /// Fills the store with what an earlier process knew; before <see cref="RunAsync"/> only. This does not count as a sync: handlers
@@ -191,6 +198,8 @@ public sealed class Informer<T> : IInformer
 
     private void Set(Received<T> received)
     {
+        if (_leftOut.TryGetValue(received.Key, out var former) && former.Uid != received.Metadata.Uid)
+            Remove(received.Key, null);
         if (received.Object is not { } item)
         {
             LeaveOut(received);
@@ -228,15 +237,20 @@ public sealed class Informer<T> : IInformer
         if (Store.Get(item.Key) is { } known && known.Metadata.Uid != item.Metadata.Uid)
             Remove(item.Key, null); // that was another object of the same name
         var version = item.Metadata.ResourceVersion;
-        if (_leftOut.GetValueOrDefault(item.Key) == version)
+        if (_leftOut.GetValueOrDefault(item.Key)?.ResourceVersion == version)
             return;
-        _leftOut[item.Key] = version;
+        _leftOut[item.Key] = item.Metadata;
+        _handlers.ForEach(handler => handler.LeftOut?.Invoke(item.Metadata));
         _logger.LogError(item.Fault, "{Resource} {Key} is left out: its version {Version} cannot be used", _resource, item.Key, version);
     }
 
     private void Remove(ObjectKey key, T? last)
     {
-        _leftOut.Remove(key);
+        if (_leftOut.Remove(key, out var unusable))
+        {
+            foreach (var handler in _handlers)
+                handler.LeftOutGone?.Invoke(unusable);
+        }
         if (Store.Remove(key) is { } known)
             _news.Enqueue((static (h, was, _) => h.Deleted?.Invoke(was!), last ?? known, null));
     }
@@ -256,7 +270,13 @@ public sealed class Informer<T> : IInformer
         }
     }
 
-    private sealed record Handler(Action<T>? Added, Action<T, T>? Updated, Action<T>? Deleted);
+    private sealed record Handler(
+        Action<T>? Added,
+        Action<T, T>? Updated,
+        Action<T>? Deleted,
+        Action<V1ObjectMeta>? LeftOut = null,
+        Action<V1ObjectMeta>? LeftOutGone = null
+    );
 }
 
 /// <summary>An informer of any kind.</summary>

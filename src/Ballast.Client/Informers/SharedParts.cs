@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Ballast.ApiMachinery.Serialization;
 using k8s.Models;
 
 namespace Ballast.Client.Informers;
@@ -20,9 +21,9 @@ internal sealed class SharedParts
     private const int Slots = 1 << 15;
     private const int LargestPart = 16 * 1024;
 
-    private static readonly JsonSerializerOptions Options = new(Json.Options)
+    private static readonly JsonSerializerOptions Options = new(JsonCodec.Api.Options)
     {
-        TypeInfoResolver = (Json.Options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(ShareFields),
+        TypeInfoResolver = JsonCodec.Api.Options.TypeInfoResolver!.WithAddedModifier(ShareFields),
     };
 
     // Weak, so that what deleted objects had does not outlive a full collection. That costs a few more copies of each value.
@@ -39,7 +40,7 @@ internal sealed class SharedParts
     {
         if (!Recent.TryGetTarget(out var parts))
             Recent.SetTarget(parts = new());
-        return parts.Decode(json, (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T)))!;
+        return (T)parts.Decode(json, Options.GetTypeInfo<T>())!;
     }
 
     private static void ShareFields(JsonTypeInfo type)
@@ -48,11 +49,11 @@ internal sealed class SharedParts
         {
             // An informer changes the metadata, so each object has its own.
             if (!field.PropertyType.IsValueType && field.PropertyType != typeof(V1ObjectMeta) && field.CustomConverter is null)
-                field.CustomConverter = (JsonConverter)Activator.CreateInstance(typeof(Converter<>).MakeGenericType(field.PropertyType))!;
+                field.CustomConverter = new Converter(field.PropertyType);
         }
     }
 
-    private T? Decode<T>(ArraySegment<byte> json, JsonTypeInfo<T> type)
+    private object? Decode(ArraySegment<byte> json, JsonTypeInfo type)
     {
         var outer = _reading;
         _reading = (this, json);
@@ -66,8 +67,7 @@ internal sealed class SharedParts
         }
     }
 
-    private T? Share<T>(ArraySegment<byte> json, JsonTypeInfo<T> type)
-        where T : class
+    private object? Share(ArraySegment<byte> json, JsonTypeInfo type)
     {
         if (json.Count > LargestPart)
             return Decode(json, type);
@@ -77,7 +77,7 @@ internal sealed class SharedParts
         var hash = hashing.ToHashCode();
         var slot = hash & (Slots - 1);
         if (Volatile.Read(ref _parts[slot]) is { } known && known.Type == type && json.AsSpan().SequenceEqual(known.Json))
-            return (T?)known.Value;
+            return known.Value;
         var value = Decode(json, type);
         if (_seen[slot] == hash)
             Volatile.Write(ref _parts[slot], new(type, [.. json], value));
@@ -87,21 +87,18 @@ internal sealed class SharedParts
 
     private sealed record Part(JsonTypeInfo Type, byte[] Json, object? Value);
 
-#pragma warning disable CA1812 // made by ShareFields
-    private sealed class Converter<T> : JsonConverter<T>
-#pragma warning restore CA1812
-        where T : class
+    private sealed class Converter(Type fieldType) : JsonConverter<object>
     {
-        private JsonTypeInfo<T>? _type;
+        private JsonTypeInfo? _type;
 
-        public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        public override object? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             var start = (int)reader.TokenStartIndex;
             reader.Skip();
             var (parts, json) = _reading;
-            return parts!.Share(json[start..(int)reader.BytesConsumed], _type ??= (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)));
+            return parts!.Share(json[start..(int)reader.BytesConsumed], _type ??= options.GetTypeInfo(fieldType));
         }
 
-        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => throw new NotSupportedException();
+        public override void Write(Utf8JsonWriter writer, object value, JsonSerializerOptions options) => throw new NotSupportedException();
     }
 }

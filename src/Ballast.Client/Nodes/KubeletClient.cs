@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Http;
 
 namespace Ballast.Client.Nodes;
@@ -75,7 +76,7 @@ public sealed class KubeletClient(string kubeconfig, TimeProvider time) : IKubel
             var url = new Uri($"https://{kubelet.Endpoint}/peer/{Uri.EscapeDataString(kubelet.Node)}/{question}");
             using var response = await http.Value.PostAsync(url, null, cancel);
             var body = await response.Content.ReadAsStringAsync(cancel);
-            return (response.StatusCode, response.IsSuccessStatusCode ? JsonSerializer.Deserialize<T>(body) : default);
+            return (response.StatusCode, response.IsSuccessStatusCode ? JsonCodec.Default.Deserialize<T>(body) : default);
         }
         catch (Exception e) when (e is HttpRequestException or JsonException or InvalidOperationException or OperationCanceledException)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using k8s.Models;
 
 namespace Ballast.Client.Remediation;
@@ -39,11 +40,9 @@ public sealed record RemediationLog(
 
     private const int KeptOfEachKind = 20;
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true }
+    );
 
     public static ListScope Scope { get; } = ListScope.One(Namespace, Name);
 
@@ -69,7 +68,7 @@ public sealed record RemediationLog(
         {
             try
             {
-                return data.TryGetValue(key, out var text) ? JsonSerializer.Deserialize<T>(text, Json) : null;
+                return data.TryGetValue(key, out var text) ? Json.Deserialize<T>(text) : null;
             }
             catch (JsonException)
             {
@@ -136,15 +135,15 @@ public sealed record RemediationLog(
 
     private void WriteTo(IDictionary<string, string> data)
     {
-        data["actions"] = JsonSerializer.Serialize(Actions, Json);
-        data["totals"] = JsonSerializer.Serialize(Totals, Json);
+        data["actions"] = Json.Serialize(Actions);
+        data["totals"] = Json.Serialize(Totals);
         if (Rebooting.Count == 0)
             data.Remove("rebooting");
         else
-            data["rebooting"] = JsonSerializer.Serialize(Rebooting, Json);
+            data["rebooting"] = Json.Serialize(Rebooting);
         if (Pause is null)
             data.Remove("pause");
         else
-            data["pause"] = JsonSerializer.Serialize(Pause, Json);
+            data["pause"] = Json.Serialize(Pause);
     }
 }

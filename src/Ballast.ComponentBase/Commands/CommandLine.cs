@@ -15,7 +15,7 @@ public static class CommandLine
     /// <param name="program">What is typed to run the root.</param>
     /// <param name="report">Gets the sentence, and whether it is about an unknown flag. Returns false to have it printed.</param>
     public static async Task<int> InvokeAsync(
-        RootCommand root,
+        Command root,
         string[] args,
         string program = Program,
         Func<string, bool, bool>? report = null

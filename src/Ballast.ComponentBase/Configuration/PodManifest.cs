@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.Schemas;
-using k8s;
+using Ballast.ApiMachinery.Serialization;
 using k8s.Models;
 
 namespace Ballast.ComponentBase.Configuration;
@@ -26,7 +26,7 @@ public static class PodManifest
     {
         try
         {
-            return KubernetesJson.Deserialize<V1Pod>(fields.ToJsonString());
+            return JsonCodec.Api.Deserialize<V1Pod>(fields.ToJsonString())!;
         }
         catch (Exception wrong) when (wrong is JsonException or FormatException or ArgumentException or ArithmeticException)
         {

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Flags;
 
 namespace Ballast.ComponentBase.Configuration;
@@ -10,16 +11,18 @@ namespace Ballast.ComponentBase.Configuration;
 /// <summary>Checks fields against .NET types. The type decides what a scalar is, so quotes around it make no difference.</summary>
 internal static class TypedValues
 {
-    private static readonly JsonSerializerOptions Options = new()
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
-        Converters = { new DurationConverter() },
-        MaxDepth = ApiMachinery.Objects.JsonText.StoredDepth,
-    };
+    private static readonly JsonCodec Json = new(
+        new()
+        {
+            PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+
+            Converters = { new DurationConverter() },
+            MaxDepth = ApiMachinery.Objects.JsonText.StoredDepth,
+        }
+    );
 
     /// <param name="fields">From <see cref="Of"/>.</param>
-    public static T Deserialize<T>(JsonObject fields) => fields.Deserialize<T>(Options)!;
+    public static T Deserialize<T>(JsonObject fields) => Json.Deserialize<T>(fields)!;
 
     /// <summary>A copy of the value that fits the type, without the parts that were refused. Null if it is absent or refused.</summary>
     public static JsonNode? Of(ConfigurationField field, Type type)
@@ -30,7 +33,7 @@ internal static class TypedValues
         if (type == typeof(JsonNode) || (type == typeof(JsonObject) && field.Value is JsonObject))
             return field.Value.DeepClone();
         if (Scalar(field, type) is not (var value, { } expected))
-            return Composite(field, Options.GetTypeInfo(type));
+            return Composite(field, Json.Options.GetTypeInfo(type));
         // Bytes are often keys, and the message ends up in a log.
         if (value is null)
             field.Mistyped(
@@ -106,7 +109,7 @@ internal static class TypedValues
             : type == typeof(bool) ? false
             : type == typeof(TimeSpan) ? "0"
             : type.IsValueType ? 0
-            : Options.GetTypeInfo(type).Kind == JsonTypeInfoKind.Enumerable && type != typeof(JsonObject) ? new JsonArray()
+            : Json.Options.GetTypeInfo(type).Kind == JsonTypeInfoKind.Enumerable && type != typeof(JsonObject) ? new JsonArray()
             : new JsonObject();
     }
 

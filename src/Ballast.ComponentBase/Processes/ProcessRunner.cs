@@ -19,8 +19,11 @@ public static class ProcessRunner
         try
         {
             var output = spec.CapturesOutput ? process.StandardOutput.ReadToEndAsync(deadline.Token) : Task.FromResult("");
-            var error = spec.CapturesOutput ? process.StandardError.ReadToEndAsync(deadline.Token) : Task.FromResult("");
-            await FeedAsync(process.StandardInput, spec.Input, deadline.Token);
+            var error = process.StartInfo.RedirectStandardError
+                ? process.StandardError.ReadToEndAsync(deadline.Token)
+                : Task.FromResult("");
+            if (!spec.IsInteractive)
+                await FeedAsync(process.StandardInput, spec.Input, deadline.Token);
             await process.WaitForExitAsync(deadline.Token);
             return new(process.ExitCode, await output, await error);
         }
@@ -40,14 +43,14 @@ public static class ProcessRunner
     /// <exception cref="ProcessException">It could not be started.</exception>
     public static Process Start(this ProcessSpec spec)
     {
-        var start = new ProcessStartInfo(spec.Program, spec.Arguments)
+        var start = new ProcessStartInfo(Locate(spec.Program), spec.Arguments)
         {
-            RedirectStandardInput = true,
+            RedirectStandardInput = !spec.IsInteractive,
             RedirectStandardOutput = spec.CapturesOutput,
-            RedirectStandardError = spec.CapturesOutput,
+            RedirectStandardError = spec.CapturesOutput && !spec.IsInteractive,
             WorkingDirectory = spec.WorkingDirectory,
         };
-        if (spec.CapturesOutput)
+        if (start.RedirectStandardError)
             start.Environment["LC_ALL"] = "C"; // What is read must not be translated.
         spec.Environment?.Invoke(start.Environment);
         try
@@ -59,6 +62,13 @@ public static class ProcessRunner
             throw new ProcessException($"{spec.Program} cannot be run: {new Win32Exception(failure.NativeErrorCode).Message}");
         }
     }
+
+    /// <summary>.NET would look in the current folder first, where anybody may have left a file of that name.</summary>
+    private static string Locate(string program) =>
+        program.Contains('/', StringComparison.Ordinal)
+            ? program
+            : InstalledPrograms.Find(program, InstalledPrograms.OnPath)
+                ?? throw new ProcessException($"{program} cannot be run: No such file or directory");
 
     private static async Task FeedAsync(StreamWriter input, string text, CancellationToken cancel)
     {

@@ -16,4 +16,7 @@ public sealed record ProcessSpec(string Program, params IReadOnlyList<string> Ar
 
     /// <summary>If false it writes to this process's output, and may leave children behind that go on doing so.</summary>
     public bool CapturesOutput { get; init; } = true;
+
+    /// <summary>It shares this process's standard input and error, so that it can ask the user.</summary>
+    public bool IsInteractive { get; init; }
 }

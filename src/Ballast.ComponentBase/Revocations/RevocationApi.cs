@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.ComponentBase.Revocations;
 
@@ -26,21 +27,23 @@ public static class RevocationApi
     /// <summary>Below <see cref="StoragePrefix"/>.</summary>
     public const string RevokedKeys = "revoked/";
 
-    public static JsonSerializerOptions Json { get; } =
-        new(JsonSerializerDefaults.Web)
-        {
-            DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-            RespectNullableAnnotations = true,
-            RespectRequiredConstructorParameters = true,
-        };
+    public static JsonCodec Json { get; } =
+        new(
+            new(JsonSerializerDefaults.Web)
+            {
+                DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+                RespectNullableAnnotations = true,
+                RespectRequiredConstructorParameters = true,
+            }
+        );
 
     /// <summary>As one line.</summary>
-    public static string Write<T>(IEnumerable<T> items) => JsonSerializer.Serialize(items, Json) + "\n";
+    public static string Write<T>(IEnumerable<T> items) => Json.Serialize(items) + "\n";
 
     public static string WriteSince(RevocationSet set, string? since) =>
         Write(long.TryParse(since, out var seconds) ? set.Entries.Where(entry => entry.Time.ToUnixTimeSeconds() >= seconds) : set.Entries);
 
     /// <exception cref="JsonException">It is no array of revocations.</exception>
     public static IReadOnlyList<Revocation> ParseEntries(string json) =>
-        [.. JsonSerializer.Deserialize<Revocation?[]>(json, Json)?.OfType<Revocation>() ?? []];
+        [.. Json.Deserialize<Revocation?[]>(json)?.OfType<Revocation>() ?? []];
 }

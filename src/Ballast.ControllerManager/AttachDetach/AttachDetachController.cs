@@ -355,7 +355,11 @@ public sealed class AttachDetachController : IController
         return await _nodeClient.MergePatchAsync(
             null,
             node.Metadata.Name,
-            new { metadata = new { uid = node.Metadata.Uid }, status = new { volumesAttached = attached } },
+            new V1Node
+            {
+                Metadata = new() { Uid = node.Metadata.Uid },
+                Status = new() { VolumesAttached = attached },
+            },
             cancel,
             "status"
         );

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ControllerManager.Pods;
 using k8s;
 using k8s.Models;
@@ -36,7 +38,7 @@ internal static class RevisionData
     }
 
     public static V1PodTemplateSpec TemplateOf(V1ControllerRevision revision) =>
-        KubernetesJson.Deserialize<V1PodTemplateSpec>(Template(revision).ToJsonString());
+        JsonCodec.Api.Deserialize<V1PodTemplateSpec>(Template(revision).ToJsonString())!;
 
     /// <summary>Equal texts are equal templates; see <see cref="TemplateText"/>.</summary>
     public static string Text(V1PodTemplateSpec template) => TemplateTexts.GetValue(template, static t => TemplateText.Of(Document(t)));
@@ -47,7 +49,13 @@ internal static class RevisionData
     /// <summary>Empty if someone has put something else there.</summary>
     private static JsonObject Template(V1ControllerRevision revision)
     {
-        var template = (Document(revision.Data)["spec"] as JsonObject)?["template"]?.DeepClone() as JsonObject ?? [];
+        var template =
+            (
+                Document(revision.Data as JsonNode ?? (revision.Data is JsonElement read ? JsonCodec.Api.SerializeToNode(read) : null))[
+                    "spec"
+                ] as JsonObject
+            )?["template"]?.DeepClone() as JsonObject
+            ?? [];
         template.Remove(Directive);
         return template;
     }
@@ -62,5 +70,5 @@ internal static class RevisionData
             _ => node?.DeepClone(),
         };
 
-    private static JsonObject Document(object? value) => JsonNode.Parse(KubernetesJson.Serialize(value)) as JsonObject ?? [];
+    private static JsonObject Document<T>(T value) => JsonCodec.Api.SerializeToNode(value) as JsonObject ?? [];
 }

@@ -66,8 +66,7 @@ public sealed class ServiceAccountTokens(ApiClient manager, string account, Time
             return await AskAsync();
         }
 
-        async Task<string> AskAsync() =>
-            (await _accounts.PostAsync<Authenticationv1TokenRequest>(Namespace, account, "token", request, cancel)).Status.Token;
+        async Task<string> AskAsync() => (await _accounts.RequestAsync(Namespace, account, "token", request, cancel)).Status.Token;
     }
 
     private async Task CreateAccountAsync(CancellationToken cancel)

@@ -134,7 +134,9 @@ public sealed class DaemonSetController : ObjectController<V1DaemonSet>
         new(set.Metadata.Uid, set.Metadata.Generation, Placement.NodeOf(pod) ?? "");
 
     private Task ReportAsync(V1DaemonSet set, V1DaemonSetStatus status, CancellationToken cancel) =>
-        Json.SameStatus<V1DaemonSet>(set.Status, status) ? Task.CompletedTask : Client.ReportAsync(set with { Status = status }, cancel);
+        Json.SameStatus<V1DaemonSet, V1DaemonSetStatus>(set.Status, status)
+            ? Task.CompletedTask
+            : Client.ReportAsync(set with { Status = status }, cancel);
 
     private Task TruncateAsync(V1DaemonSet set, List<V1Pod> pods, List<V1ControllerRevision> old, CancellationToken cancel)
     {

@@ -64,7 +64,14 @@ internal sealed class Reachability(ControllerContext context)
 
     private Task<V1Node> AnnotateAsync(V1Node node, string? value, CancellationToken cancel)
     {
-        var patch = new { metadata = new { uid = node.Uid(), annotations = new JsonObject { [Annotation] = value } } };
+        var patch = new JsonObject
+        {
+            ["metadata"] = new JsonObject
+            {
+                ["uid"] = node.Uid(),
+                ["annotations"] = new JsonObject { [Annotation] = value },
+            },
+        };
         return context.Client.Resources<V1Node>().MergePatchAsync(null, node.Name(), patch, cancel);
     }
 }

@@ -148,7 +148,7 @@ public sealed class DeploymentController : ObjectController<V1Deployment>
     }
 
     private Task ReportAsync(Family family, V1DeploymentStatus status, CancellationToken cancel) =>
-        Json.SameStatus<V1Deployment>(family.Deployment.Status, status)
+        Json.SameStatus<V1Deployment, V1DeploymentStatus>(family.Deployment.Status, status)
             ? Task.CompletedTask
             : Client.ReportAsync(family.Deployment with { Status = status }, cancel);
 }

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ControllerManager.Pods;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Deployments;
@@ -22,7 +22,7 @@ internal static class PodTemplates
 
     private static string CanonicalText(V1PodTemplateSpec template) => Canonical.GetValue(template, static t =>
         {
-            var document = JsonNode.Parse(KubernetesJson.Serialize(t))!.AsObject();
+            var document = JsonCodec.Api.SerializeToNode(t)!.AsObject();
             (document["metadata"]?["labels"] as JsonObject)?.Remove(HashLabel);
             return TemplateText.Of(document);
         });

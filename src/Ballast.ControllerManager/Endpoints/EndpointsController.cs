@@ -160,11 +160,14 @@ public sealed class EndpointsController : IController
             _replaced.TryRemove(ObjectKey.Of(wanted), out _);
     }
 
-    private static object Essence(V1Endpoints endpoints) =>
-        new
+    private static V1Endpoints Essence(V1Endpoints endpoints) =>
+        new()
         {
-            labels = endpoints.Metadata.Labels ?? new Dictionary<string, string>(),
-            annotations = endpoints.Metadata.Annotations ?? new Dictionary<string, string>(),
-            subsets = endpoints.Subsets ?? [],
+            Metadata = new()
+            {
+                Labels = endpoints.Metadata.Labels ?? new Dictionary<string, string>(),
+                Annotations = endpoints.Metadata.Annotations ?? new Dictionary<string, string>(),
+            },
+            Subsets = endpoints.Subsets ?? [],
         };
 }

@@ -107,7 +107,10 @@ internal sealed class FencingController : IController
     private async Task NamePeersAsync(V1Node node, string? peers, CancellationToken cancel)
     {
         var annotations = new JsonObject { [FencingMarks.PeersAnnotation] = peers };
-        var patch = new { metadata = new { uid = node.Uid(), annotations } };
+        var patch = new JsonObject
+        {
+            ["metadata"] = new JsonObject { ["uid"] = node.Uid(), ["annotations"] = annotations },
+        };
         await _context.Client.Resources<V1Node>().MergePatchAsync(null, node.Name(), patch, cancel);
         if (peers == "")
             _context.Events.Event(node, EventType.Warning, "FencingUnavailable", "The node cannot be fenced: no other worker is ready");

@@ -61,7 +61,11 @@ internal sealed class OutOfService(ControllerContext context, IRemediationGate g
         _nodes.MergePatchAsync(
             null,
             node.Name(),
-            new { metadata = new { resourceVersion = node.ResourceVersion() }, spec = new { taints } },
+            new V1Node
+            {
+                Metadata = new() { ResourceVersion = node.ResourceVersion() },
+                Spec = new() { Taints = taints },
+            },
             cancel
         );
 

@@ -1,4 +1,6 @@
 using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Fencing;
@@ -76,7 +78,12 @@ internal sealed class PowerSwitch(ControllerContext context, NodeAccess access, 
             ClientCertificate = new KubeconfigFile(access.Kubeconfig).Current.ClientCertificate is { } own ? () => own : null,
             Proxy = ProxyRules.OfEnvironment,
         }.CreateClient(Timeout);
-        using var response = await http.PostAsJsonAsync(webhook, new { node }, cancel);
+        using var response = await http.PostAsJsonAsync(
+            webhook,
+            new JsonObject { ["node"] = node },
+            JsonCodec.Web.TypeInfo<JsonObject>(),
+            cancel
+        );
         return (int)response.StatusCode is 200 or 204 ? null : $"the webhook answered {(int)response.StatusCode}";
     }
 }

@@ -44,6 +44,9 @@ public sealed class GarbageCollector : IController
         _orphans = context.Loop("garbage_collector_attempt_to_orphan", AttemptToOrphanAsync, share);
         _graph = new Graph(_deletions.Queue.Add, _orphans.Queue.Add);
         _monitors = new ResourceMonitors(context.Client, _graph, context.Time, _logger);
+        // The kinds that change most often.
+        _monitors.Share<V1Pod>(context.Informers);
+        _monitors.Share<V1Lease>(context.Informers, "kube-node-lease");
         _live = new LiveObjects(context.Client, _monitors);
         _discovery = new(context.Client, context.Time);
     }
@@ -294,14 +297,11 @@ public sealed class GarbageCollector : IController
         PatchAsync(
             items,
             latest,
-            new
+            new V1ObjectMeta
             {
-                metadata = new
-                {
-                    uid = latest.Uid,
-                    resourceVersion = latest.ResourceVersion,
-                    ownerReferences = owners,
-                },
+                Uid = latest.Uid,
+                ResourceVersion = latest.ResourceVersion,
+                OwnerReferences = [.. owners],
             },
             cancel
         );
@@ -317,14 +317,11 @@ public sealed class GarbageCollector : IController
             : PatchAsync(
                 items,
                 latest,
-                new
+                new V1ObjectMeta
                 {
-                    metadata = new
-                    {
-                        uid = latest.Uid,
-                        resourceVersion = latest.ResourceVersion,
-                        finalizers = latest.Finalizers.Where(f => f != finalizer),
-                    },
+                    Uid = latest.Uid,
+                    ResourceVersion = latest.ResourceVersion,
+                    Finalizers = [.. latest.Finalizers.Where(f => f != finalizer)],
                 },
                 cancel
             );
@@ -332,13 +329,13 @@ public sealed class GarbageCollector : IController
     private static async Task PatchAsync(
         ResourceClient<PartialObjectMetadata> items,
         V1ObjectMeta latest,
-        object patch,
+        V1ObjectMeta patch,
         CancellationToken cancel
     )
     {
         try
         {
-            await items.MergePatchAsync(latest.NamespaceProperty, latest.Name, patch, cancel);
+            await items.MergePatchAsync(latest.NamespaceProperty, latest.Name, patch.AsPatch(), cancel);
         }
         catch (HttpOperationException e) when (e.IsNotFound)
         {

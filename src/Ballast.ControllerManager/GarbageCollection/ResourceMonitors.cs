@@ -3,6 +3,8 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
 using Ballast.Client.Discovery;
 using Ballast.Client.Informers;
+using k8s;
+using k8s.Models;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.ControllerManager.GarbageCollection;
@@ -14,10 +16,20 @@ internal sealed class ResourceMonitors(ApiClient client, Graph graph, TimeProvid
     private static readonly HashSet<GroupResource> Ignored = [new("", "events"), new("events.k8s.io", "events")];
 
     private readonly ConcurrentDictionary<GroupVersionResource, Monitor> _monitors = [];
+    private readonly Dictionary<GroupResource, ListScope> _shared = [];
     private volatile Dictionary<GroupKind, DiscoveredResource> _kinds = [];
 
     /// <summary>The resource that serves a kind; null if none does, according to the last discovery.</summary>
     public DiscoveredResource? ResourceOf(GroupKind kind) => _kinds.GetValueOrDefault(kind);
+
+    /// <summary>Takes a kind from the informer that other controllers have anyway; before that starts.</summary>
+    /// <param name="ns">The one namespace that it has, if not all.</param>
+    public void Share<T>(SharedInformerFactory informers, string? ns = null)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        var resource = client.Resources<T>().Resource;
+        Feed(informers.For<T>(_shared[resource.GroupResource] = new(ns)), resource, typeof(T).GetKubernetesTypeMetadata().Kind);
+    }
 
     /// <summary>
     /// Starts and stops watches so that they are those of <paramref name="discovered"/>. Kinds of groups that did not answer stay.
@@ -31,6 +43,7 @@ internal sealed class ResourceMonitors(ApiClient client, Graph graph, TimeProvid
             .ToDictionary(g => g.Key, g => g.First());
         var wanted = discovered
             .Resources.Where(r => r.Can("delete", "list", "watch") && !Ignored.Contains(r.Resource.GroupResource))
+            .Where(r => _shared.GetValueOrDefault(r.Resource.GroupResource) != ListScope.All)
             .ToDictionary(r => r.Resource);
         foreach (var (resource, monitor) in _monitors)
         {
@@ -71,20 +84,26 @@ internal sealed class ResourceMonitors(ApiClient client, Graph graph, TimeProvid
 
     private Monitor Start(DiscoveredResource resource, CancellationToken cancel)
     {
-        var informer = new Informer<PartialObjectMetadata>(client.MetadataOf(resource.Resource), ListScope.All, time, logger)
+        var rest = _shared.TryGetValue(resource.Resource.GroupResource, out var shared)
+            ? new(FieldSelector: $"metadata.namespace!={shared.Namespace}")
+            : ListScope.All;
+        var informer = new Informer<PartialObjectMetadata>(client.MetadataOf(resource.Resource), rest, time, logger)
         {
             Transform = WhatTheGraphReads,
         };
-        var apiVersion = resource.Resource.GroupVersion.ToString();
-        informer.AddHandler(Observe, (_, o) => Observe(o), o => graph.Forget(o.Metadata.Uid));
+        Feed(informer, resource.Resource, resource.Kind);
         var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         return new(informer, stop, Task.Run(() => informer.RunAsync(stop.Token), CancellationToken.None));
+    }
 
-        void Observe(PartialObjectMetadata item) =>
-            graph.Observe(
-                new(apiVersion, resource.Kind, item.Metadata.NamespaceProperty ?? "", item.Metadata.Name, item.Metadata.Uid),
-                item.Metadata
-            );
+    private void Feed<T>(Informer<T> informer, GroupVersionResource resource, string kind)
+        where T : class, IKubernetesObject<V1ObjectMeta>
+    {
+        var apiVersion = resource.GroupVersion.ToString();
+        informer.AddMetadataHandler(
+            seen => graph.Observe(new(apiVersion, kind, seen.NamespaceProperty ?? "", seen.Name, seen.Uid), seen),
+            gone => graph.Forget(gone.Uid)
+        );
     }
 
     /// <summary>Annotations are often the largest part: <c>kubectl apply</c> keeps a copy of the whole object there.</summary>

@@ -52,7 +52,7 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         Queue.AddAfter(ObjectKey.Of(scaler), Context.Options.Autoscaling.SyncPeriod);
         try
         {
-            if (!Json.SameStatus<V2HorizontalPodAutoscaler>(scaler.Status, status))
+            if (!Json.SameStatus<V2HorizontalPodAutoscaler, V2HorizontalPodAutoscalerStatus>(scaler.Status, status))
                 await Client.ReportAsync(scaler with { Status = status }, cancel);
         }
         catch (HttpOperationException e) when (!e.IsConflict)

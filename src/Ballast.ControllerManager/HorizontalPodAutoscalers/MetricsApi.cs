@@ -124,13 +124,13 @@ internal sealed class MetricsApi(ApiClient client, ResourceDiscovery kinds)
     private static TimeSpan WindowOf(string? window) => GoDuration.TryParse(window ?? "", out var parsed) ? parsed : UsualWindow;
 
     /// <summary>The lists of both the custom and the external API.</summary>
-    private sealed record MetricValues
+    internal sealed record MetricValues
     {
         [JsonPropertyName("items")]
         public IList<MetricValue> Items { get; init; } = [];
     }
 
-    private sealed record MetricValue
+    internal sealed record MetricValue
     {
         [JsonPropertyName("describedObject")]
         public V1ObjectReference DescribedObject { get; init; } = new();

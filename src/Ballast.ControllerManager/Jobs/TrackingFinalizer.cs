@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.Client;
 using k8s.Autorest;
 using k8s.Models;
@@ -20,16 +21,17 @@ internal static class TrackingFinalizer
     /// </summary>
     public static async Task ReleaseAsync(this ResourceClient<V1Pod> pods, V1Pod pod, CancellationToken cancel, bool unchanged = false)
     {
-        var metadata = new Dictionary<string, object>
-        {
-            ["uid"] = pod.Metadata.Uid,
-            ["$deleteFromPrimitiveList/finalizers"] = (string[])[Name],
-        };
+        var metadata = new JsonObject { ["uid"] = pod.Metadata.Uid, ["$deleteFromPrimitiveList/finalizers"] = new JsonArray(Name) };
         if (unchanged)
             metadata["resourceVersion"] = pod.Metadata.ResourceVersion;
         try
         {
-            await pods.StrategicMergePatchAsync(pod.Metadata.NamespaceProperty, pod.Metadata.Name, new { metadata }, cancel);
+            await pods.StrategicMergePatchAsync(
+                pod.Metadata.NamespaceProperty,
+                pod.Metadata.Name,
+                new JsonObject { ["metadata"] = metadata },
+                cancel
+            );
         }
         catch (HttpOperationException e) when (e.IsNotFound) { }
     }

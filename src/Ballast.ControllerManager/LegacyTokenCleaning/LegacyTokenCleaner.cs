@@ -104,7 +104,10 @@ public sealed class LegacyTokenCleaner : IController
                 await _secretClient.MergePatchAsync(
                     metadata.NamespaceProperty,
                     metadata.Name,
-                    new { metadata = new { uid = metadata.Uid, labels } },
+                    new V1Secret
+                    {
+                        Metadata = new() { Uid = metadata.Uid, Labels = labels },
+                    },
                     cancel
                 );
             }

@@ -1,6 +1,6 @@
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Client.Events;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.LoadBalancers;
@@ -113,5 +113,5 @@ internal sealed class ServiceStatuses(ControllerContext context)
                 ),
             ];
 
-    private static string Text(V1LoadBalancerStatus? status) => KubernetesJson.Serialize(status?.Ingress ?? []);
+    private static string Text(V1LoadBalancerStatus? status) => JsonCodec.Api.Serialize(status?.Ingress ?? []);
 }

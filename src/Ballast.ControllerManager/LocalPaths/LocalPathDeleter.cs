@@ -74,7 +74,10 @@ internal sealed class LocalPathDeleter(ControllerContext context)
 
     private async Task RequestDeletionAsync(string node, string volume, CancellationToken cancel)
     {
-        var patch = new { metadata = new { annotations = new JsonObject { [LocalPath.DeleteAnnotation + volume] = "true" } } };
+        var patch = new JsonObject
+        {
+            ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [LocalPath.DeleteAnnotation + volume] = "true" } },
+        };
         try
         {
             await Context.Client.Resources<V1Node>().MergePatchAsync(null, node, patch, cancel);

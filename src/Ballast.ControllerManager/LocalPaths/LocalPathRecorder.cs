@@ -35,7 +35,12 @@ internal sealed class LocalPathRecorder : ObjectController<V1Node>
             done[note] = null;
         }
         if (done.Count > 0)
-            await Client.MergePatchAsync(null, node.Name(), new { metadata = new { annotations = done } }, cancel);
+            await Client.MergePatchAsync(
+                null,
+                node.Name(),
+                new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = done } },
+                cancel
+            );
     }
 
     private static string? NodeOf(V1PersistentVolume volume) => volume.GetAnnotation(StorageAnnotations.SelectedNode);

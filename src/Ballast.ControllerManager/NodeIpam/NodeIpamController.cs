@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Client.Events;
 using k8s.Autorest;
@@ -97,7 +98,16 @@ public sealed class NodeIpamController : ObjectController<V1Node>
             metadata["annotations"] = new JsonObject { [ReturningNode.PodRanges] = null };
         try
         {
-            await Client.MergePatchAsync(null, key.Name, new { metadata, spec = new { podCIDR = podCIDRs[0], podCIDRs } }, cancel);
+            await Client.MergePatchAsync(
+                null,
+                key.Name,
+                new JsonObject
+                {
+                    ["metadata"] = metadata,
+                    ["spec"] = new JsonObject { ["podCIDR"] = podCIDRs[0], ["podCIDRs"] = podCIDRs.ToJsonArray() },
+                },
+                cancel
+            );
             Count(_allocations, ranges);
         }
         catch (HttpOperationException e) when (!e.IsNotFound)

@@ -30,7 +30,15 @@ public sealed class NodeTtlController(ControllerContext context) : ObjectControl
         if (Seconds(node) == seconds)
             return;
         var annotations = new Dictionary<string, string> { [Annotation] = seconds.ToString(CultureInfo.InvariantCulture) };
-        await Client.MergePatchAsync(null, node.Metadata.Name, new { metadata = new { uid = node.Metadata.Uid, annotations } }, cancel);
+        await Client.MergePatchAsync(
+            null,
+            node.Metadata.Name,
+            new V1Node
+            {
+                Metadata = new() { Uid = node.Metadata.Uid, Annotations = annotations },
+            },
+            cancel
+        );
     }
 
     private int Step()

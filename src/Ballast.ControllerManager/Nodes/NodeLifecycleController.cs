@@ -287,10 +287,10 @@ public sealed class NodeLifecycleController : IController
                 await _podClient.MergePatchAsync(
                     pod.Metadata.NamespaceProperty,
                     pod.Metadata.Name,
-                    new
+                    new V1Pod
                     {
-                        metadata = new { uid = pod.Metadata.Uid, resourceVersion = pod.Metadata.ResourceVersion },
-                        status = new { conditions },
+                        Metadata = new() { Uid = pod.Metadata.Uid, ResourceVersion = pod.Metadata.ResourceVersion },
+                        Status = new() { Conditions = [.. conditions] },
                     },
                     cancel,
                     "status"

@@ -26,10 +26,10 @@ internal sealed class TaintWriter(ResourceClient<V1Node> nodes)
                 return await nodes.MergePatchAsync(
                     null,
                     node.Metadata.Name,
-                    new
+                    new V1Node
                     {
-                        metadata = new { uid = node.Metadata.Uid, resourceVersion = node.Metadata.ResourceVersion },
-                        spec = new { taints },
+                        Metadata = new() { Uid = node.Metadata.Uid, ResourceVersion = node.Metadata.ResourceVersion },
+                        Spec = new() { Taints = taints },
                     },
                     cancel
                 );

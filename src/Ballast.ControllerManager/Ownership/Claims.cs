@@ -82,14 +82,14 @@ public sealed class Claims<T>(
         try
         {
             // The resourceVersion makes the whole lists safe to write: they are those that were read.
-            var patch = new
+            var patch = new V1ObjectMeta
             {
-                uid = metadata.Uid,
-                resourceVersion = metadata.ResourceVersion,
-                ownerReferences = owners,
-                finalizers,
+                Uid = metadata.Uid,
+                ResourceVersion = metadata.ResourceVersion,
+                OwnerReferences = owners,
+                Finalizers = finalizers,
             };
-            return await dependents.MergePatchAsync(metadata.NamespaceProperty, metadata.Name, new { metadata = patch }, cancel);
+            return await dependents.MergePatchAsync(metadata.NamespaceProperty, metadata.Name, patch.AsPatch(), cancel);
         }
         catch (HttpOperationException e) when (e.IsNotFound || e.IsInvalid)
         {

@@ -233,14 +233,14 @@ public sealed class PodGarbageCollector : IController
         return _client.MergePatchAsync(
             pod.Metadata.NamespaceProperty,
             pod.Metadata.Name,
-            new
+            new V1Pod
             {
-                metadata = new { uid = pod.Metadata.Uid },
-                status = new
+                Metadata = new() { Uid = pod.Metadata.Uid },
+                Status = new()
                 {
-                    phase = "Failed",
-                    observedGeneration = pod.Metadata.Generation,
-                    conditions,
+                    Phase = "Failed",
+                    ObservedGeneration = pod.Metadata.Generation,
+                    Conditions = conditions,
                 },
             },
             cancel,

@@ -10,5 +10,5 @@ public sealed class ReplicaSetController(ControllerContext context)
     private protected override V1ReplicaSet AsReplicaSet(V1ReplicaSet item) => item;
 
     private protected override V1ReplicaSet? WithStatus(V1ReplicaSet item, V1ReplicaSetStatus status) =>
-        Json.SameStatus<V1ReplicaSet>(item.Status, status) ? null : item with { Status = status };
+        Json.SameStatus<V1ReplicaSet, V1ReplicaSetStatus>(item.Status, status) ? null : item with { Status = status };
 }

@@ -60,6 +60,11 @@ public sealed class ReplicationManager(ControllerContext context)
                 })
                 .ToList(),
         };
-        return Json.SameStatus<V1ReplicationController>(item.Status, next) ? null : item with { Status = next };
+        return Json.SameStatus<V1ReplicationController, V1ReplicationControllerStatus>(item.Status, next)
+            ? null
+            : item with
+            {
+                Status = next,
+            };
     }
 }

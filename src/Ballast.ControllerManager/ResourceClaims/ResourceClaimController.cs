@@ -122,7 +122,11 @@ public sealed class ResourceClaimController : IController
             await _podClient.StrategicMergePatchAsync(
                 pod.Metadata.NamespaceProperty,
                 pod.Metadata.Name,
-                new { metadata = new { uid = pod.Metadata.Uid }, status = new { resourceClaimStatuses = made } },
+                new V1Pod
+                {
+                    Metadata = new() { Uid = pod.Metadata.Uid },
+                    Status = new() { ResourceClaimStatuses = made },
+                },
                 cancel,
                 "status"
             );

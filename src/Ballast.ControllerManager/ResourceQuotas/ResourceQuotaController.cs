@@ -109,7 +109,7 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
                 .WaitAsync(ObjectCounts.Timeout, Context.Time, cancel);
             status.Used = await CountAsync(quota, hard.Keys, cancel);
         }
-        if (!Json.SameStatus<V1ResourceQuota>(quota.Status, status))
+        if (!Json.SameStatus<V1ResourceQuota, V1ResourceQuotaStatus>(quota.Status, status))
             await Client.ReportAsync(quota with { Status = status }, cancel);
         Queue.AddAfter(ObjectKey.Of(quota), Context.Options.ResourceQuotaSyncPeriod);
     }

@@ -132,7 +132,10 @@ public sealed class StatefulSetController : ObjectController<V1StatefulSet>
         await _podClient.MergePatchAsync(
             pod.Metadata.NamespaceProperty,
             pod.Metadata.Name,
-            new { metadata = new { uid = pod.Metadata.Uid, labels = set.IdentityLabels(ordinal) } },
+            new V1Pod
+            {
+                Metadata = new() { Uid = pod.Metadata.Uid, Labels = set.IdentityLabels(ordinal) },
+            },
             cancel
         );
         Context.Events.Event(set, EventType.Normal, "SuccessfulUpdate", Message("update", set.Metadata.Name, pod.Metadata.Name, null));
@@ -173,7 +176,9 @@ public sealed class StatefulSetController : ObjectController<V1StatefulSet>
     }
 
     private Task ReportAsync(V1StatefulSet set, V1StatefulSetStatus status, CancellationToken cancel) =>
-        Json.SameStatus<V1StatefulSet>(set.Status, status) ? Task.CompletedTask : Client.ReportAsync(set with { Status = status }, cancel);
+        Json.SameStatus<V1StatefulSet, V1StatefulSetStatus>(set.Status, status)
+            ? Task.CompletedTask
+            : Client.ReportAsync(set with { Status = status }, cancel);
 
     /// <summary>Revisions that no pod has and no rollout needs are history. So many are kept, or all if the limit is negative.</summary>
     private Task TruncateAsync(

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
 using k8s.Autorest;
@@ -97,7 +98,7 @@ public sealed class StorageVersionMigrator(ControllerContext context)
             await objects.MergePatchAsync(
                 item.NamespaceProperty,
                 item.Name,
-                new { metadata = new { resourceVersion = item.ResourceVersion } },
+                new JsonObject { ["metadata"] = new JsonObject { ["resourceVersion"] = item.ResourceVersion } },
                 cancel
             );
             return null;

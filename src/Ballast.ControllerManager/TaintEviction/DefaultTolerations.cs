@@ -1,7 +1,6 @@
 using Ballast.ApiMachinery.Selectors;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Nodes;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.TaintEviction;
@@ -33,7 +32,7 @@ internal sealed class DefaultTolerations(ControllerContext context)
         // Caches drop the managed fields. What admission adds has no manager, but the list is owned as a whole.
         var stored = await context.Client.Resources<V1Pod>().FindAsync(pod.Namespace(), pod.Name(), cancel);
         return stored?.Metadata.ManagedFields is not [_, ..] managers
-            || managers.Any(manager => KubernetesJson.Serialize(manager.FieldsV1).Contains("\"f:tolerations\"", StringComparison.Ordinal));
+            || managers.Any(manager => $"{manager.FieldsV1}".Contains("\"f:tolerations\"", StringComparison.Ordinal));
     }
 
     private V1PodTemplateSpec? TemplateOf(V1Pod pod) =>

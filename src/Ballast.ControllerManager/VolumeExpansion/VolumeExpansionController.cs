@@ -33,12 +33,12 @@ public sealed class VolumeExpansionController(ControllerContext context)
             await Client.MergePatchAsync(
                 claim.Metadata.NamespaceProperty,
                 claim.Metadata.Name,
-                new
+                new V1PersistentVolumeClaim
                 {
-                    metadata = new
+                    Metadata = new()
                     {
-                        uid = claim.Metadata.Uid,
-                        annotations = new Dictionary<string, string> { [StorageAnnotations.Resizer] = resizer },
+                        Uid = claim.Metadata.Uid,
+                        Annotations = new Dictionary<string, string> { [StorageAnnotations.Resizer] = resizer },
                     },
                 },
                 cancel,

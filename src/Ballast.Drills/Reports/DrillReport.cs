@@ -3,7 +3,9 @@ using System.Text.Json.Serialization;
 using Ballast.Admin;
 using Ballast.Admin.Files;
 using Ballast.Admin.Status;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
+using Ballast.Drills.Recordings;
 
 namespace Ballast.Drills.Reports;
 
@@ -11,14 +13,16 @@ namespace Ballast.Drills.Reports;
 public sealed record DrillReport(string Cluster, string Version, DateTimeOffset Started, int Seed, IReadOnlyList<ScenarioResult> Scenarios)
 {
     private const string JsonFile = "report.json";
-    private static readonly JsonSerializerOptions Format = new(JsonSerializerDefaults.Web)
-    {
-        WriteIndented = true,
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-        Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
-    };
+    private static readonly JsonCodec Format = new(
+        new(JsonSerializerDefaults.Web)
+        {
+            WriteIndented = true,
+            RespectNullableAnnotations = true,
+            RespectRequiredConstructorParameters = true,
+            Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+            Converters = { JsonCodec.CamelCase<Tone>(), JsonCodec.CamelCase<Verdict>(), JsonCodec.CamelCase<Growth>() },
+        }
+    );
 
     /// <summary>The cluster's hosts, in words.</summary>
     public string Hosts { get; init; } = "";
@@ -54,7 +58,7 @@ public sealed record DrillReport(string Cluster, string Version, DateTimeOffset 
         return new(scenario, failed is null, rounds[^1].Finished, failed?.Reason ?? "");
     }
 
-    public string ToJson() => JsonSerializer.Serialize(this, Format);
+    public string ToJson() => Format.Serialize(this);
 
     /// <summary>Writes <c>report.json</c> and <c>report.html</c>.</summary>
     public void Save(string folder)
@@ -80,7 +84,7 @@ public sealed record DrillReport(string Cluster, string Version, DateTimeOffset 
         try
         {
             var json = File.ReadAllText(Directory.Exists(path) ? Path.Combine(path, JsonFile) : path);
-            return JsonSerializer.Deserialize<DrillReport>(json, Format) ?? throw new JsonException();
+            return Format.Deserialize<DrillReport>(json) ?? throw new JsonException();
         }
         catch (Exception wrong) when (wrong is JsonException or FileNotFoundException or DirectoryNotFoundException)
         {

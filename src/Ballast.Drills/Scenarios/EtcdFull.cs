@@ -1,10 +1,11 @@
+using System.Text.Json.Nodes;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Stages;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Drills.Scenarios;
@@ -37,7 +38,7 @@ internal sealed class EtcdFull()
         {
             if ((await etcd.Maintenance.AlarmsAsync(member, cancel)).Count > 0)
                 return true;
-            var patch = new { data = new { filler = $"{stage.Seen.Now}".PadRight(Headroom / 8) } };
+            var patch = new JsonObject { ["data"] = new JsonObject { ["filler"] = $"{stage.Seen.Now}".PadRight(Headroom / 8) } };
             await maps.MergePatchAsync(stage.Sandbox.Namespace, filler.Metadata.Name, patch, cancel);
             return false;
         });
@@ -53,7 +54,7 @@ internal sealed class EtcdFull()
         pod.Spec.Containers[0].Command.Add($"--quota-backend-bytes={quota}");
         stage.Cleanups.Add($"put back the quota in {host.Paths.Manifest("etcd")}", () => RestartAsync(original));
         stage.Print($"restart etcd on {host.Name} with a quota of {quota >> 20} MiB");
-        await RestartAsync(KubernetesYaml.Serialize(pod));
+        await RestartAsync(ApiYaml.Serialize(pod));
         await stage.SettleAsync();
 
         async Task RestartAsync(string manifest)

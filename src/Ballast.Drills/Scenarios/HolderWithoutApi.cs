@@ -59,6 +59,6 @@ internal sealed class HolderWithoutApi()
         return new(IPAddress.Parse(AssignedAddresses.Of(service).First()), service.Spec.Ports[0].Port);
 
         Task<V1Service> SetTypeAsync(string type, CancellationToken cancel) =>
-            services.MergePatchAsync(ns, Application.Name, new { spec = new { type } }, cancel);
+            services.MergePatchAsync(ns, Application.Name, new V1Service { Spec = new() { Type = type } }, cancel);
     }
 }

@@ -86,8 +86,6 @@ internal sealed class TenantFlood()
             Kind = "TokenRequest",
             Spec = new(),
         };
-        return (await accounts.PostAsync<Authenticationv1TokenRequest>(sandbox.Namespace, tenant.Name, "token", request, cancel))
-            .Status
-            .Token;
+        return (await accounts.RequestAsync(sandbox.Namespace, tenant.Name, "token", request, cancel)).Status.Token;
     }
 }

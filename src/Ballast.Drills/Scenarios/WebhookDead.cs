@@ -1,8 +1,8 @@
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Stages;
 using Ballast.Drills.Workloads;
-using k8s;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -64,7 +64,7 @@ internal sealed class WebhookDead()
     }
 
     private static V1ValidatingWebhookConfiguration CatchAll(string ns) =>
-        KubernetesYaml.Deserialize<V1ValidatingWebhookConfiguration>(
+        ApiYaml.Deserialize<V1ValidatingWebhookConfiguration>(
             $$"""
             metadata: {name: {{ns}}, labels: { {{Sandbox.Label}}: webhook} }
             webhooks:

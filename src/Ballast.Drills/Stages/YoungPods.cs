@@ -62,7 +62,9 @@ internal sealed class YoungPods(Stage stage, Host worker)
     }
 
     private Task<V1Node> CordonAsync(bool unschedulable, CancellationToken cancel) =>
-        stage.Target.Api.Resources<V1Node>().MergePatchAsync(null, worker.Name, new { spec = new { unschedulable } }, cancel);
+        stage
+            .Target.Api.Resources<V1Node>()
+            .MergePatchAsync(null, worker.Name, new V1Node { Spec = new() { Unschedulable = unschedulable } }, cancel);
 
     private async Task<List<V1Pod>> StartAsync()
     {

@@ -1,6 +1,5 @@
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Processes;
 

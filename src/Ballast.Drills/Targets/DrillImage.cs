@@ -2,6 +2,7 @@ using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Drills.Targets;
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.Client;
 using k8s.Models;
 
@@ -37,7 +38,7 @@ internal sealed class Canaries(ApiClient api, Sandbox sandbox, TimeProvider time
     /// <summary>Changes an empty ReplicaSet, and waits until its controller has observed that.</summary>
     public async Task ReconcileAsync(CancellationToken cancel)
     {
-        var patch = new { spec = new { minReadySeconds = ++_changes } };
+        var patch = new JsonObject { ["spec"] = new JsonObject { ["minReadySeconds"] = ++_changes } };
         var changed = (await _sets.MergePatchAsync(sandbox.Namespace, sandbox.Metadata("canary").Name, patch, cancel)).Metadata;
         do await Task.Delay(PollEvery, time, cancel);
         while (((await _sets.GetAsync(sandbox.Namespace, changed.Name, cancel)).Status?.ObservedGeneration ?? 0) < changed.Generation);

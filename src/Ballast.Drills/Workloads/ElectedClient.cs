@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.Client;
 using Ballast.Client.LeaderElection;
 using Ballast.Drills.Recordings;
@@ -45,7 +46,7 @@ internal sealed class ElectedClient(string name, ApiClient api, Sandbox sandbox,
 
         async Task WriteAsync(CancellationToken token)
         {
-            var patch = new { data = new { last = $"{lease.Identity} at {seen.Now}" } };
+            var patch = new JsonObject { ["data"] = new JsonObject { ["last"] = $"{lease.Identity} at {seen.Now}" } };
             var written = await fenced.Resources<V1ConfigMap>().MergePatchAsync(sandbox.Namespace, journal, patch, token);
             seen.LeaderWrites.Enqueue(new(lease.Identity, seen.Now, journal, Sandbox.Number(written.Metadata.ResourceVersion)));
         }

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.ComponentBase.Http;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Drills.Workloads;
@@ -43,7 +43,7 @@ internal sealed class HelmRelease(ApiClient api, string ns, V1PodSpec pod, strin
             """;
         var set = $$"""
             "spec": { "selector": { "matchLabels": { "app": "shop" } },
-              "template": { "metadata": { "labels": { "app": "shop" } }, "spec": {{KubernetesJson.Serialize(
+              "template": { "metadata": { "labels": { "app": "shop" } }, "spec": {{JsonCodec.Api.Serialize(
                 pod with
                 {
                     Containers = [container],

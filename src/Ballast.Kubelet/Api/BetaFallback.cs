@@ -1,5 +1,5 @@
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
-using k8s;
 using k8s.Autorest;
 
 namespace Ballast.Kubelet.Api;
@@ -16,9 +16,9 @@ internal static class BetaFallback
         }
         catch (HttpOperationException e) when (e.IsNotFound)
         {
-            return Convert<T>(await beta());
+            return Convert<TBeta, T>(await beta());
         }
     }
 
-    public static T Convert<T>(object other) => KubernetesJson.Deserialize<T>(KubernetesJson.Serialize(other));
+    public static T Convert<TOther, T>(TOther other) => JsonCodec.Api.Deserialize<T>(JsonCodec.Api.Serialize(other))!;
 }

@@ -68,8 +68,7 @@ internal sealed class ClusterObjects(ApiClient api, TimeProvider time, ILoggerFa
         };
         var answer = await AskAsync(
             $"token of service account \"{account}\"",
-            api.Resources<V1ServiceAccount>()
-                .PostAsync<Authenticationv1TokenRequest>(pod.Metadata.NamespaceProperty, account, "token", request, cancel),
+            api.Resources<V1ServiceAccount>().RequestAsync(pod.Metadata.NamespaceProperty, account, "token", request, cancel),
             cancel
         );
         return answer.Status;

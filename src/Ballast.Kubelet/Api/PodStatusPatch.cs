@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Kubelet.Pods;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Api;
@@ -46,7 +46,7 @@ internal static class PodStatusPatch
             status.Remove("qosClass");
         // Addresses are merged by default, which would keep those of an earlier sandbox.
         foreach (var field in Addresses.Where(field => before[field] is not null))
-            status[field]?.AsArray().Add(new JsonObject { ["$patch"] = "replace" });
+            status[field]?.AsArray().Add((JsonNode)new JsonObject { ["$patch"] = "replace" });
         // Upstream's kubelet reports more of them.
         foreach (var field in Amounts.Where(field => before[field] is not null))
             status[field]?.AsObject().Add("$patch", "replace");
@@ -78,7 +78,7 @@ internal static class PodStatusPatch
         return fields;
     }
 
-    private static JsonObject Fields(V1PodStatus status) => JsonNode.Parse(KubernetesJson.Serialize(status))!.AsObject();
+    private static JsonObject Fields(V1PodStatus status) => JsonCodec.Api.SerializeToNode(status)!.AsObject();
 
     private static bool SameConditions(IList<V1PodCondition>? before, IList<V1PodCondition> after) =>
         after.All(condition => before?.Any(b => b.Type == condition.Type && Same(b, condition)) == true);

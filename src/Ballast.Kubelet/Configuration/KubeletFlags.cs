@@ -1,12 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Eviction;
-using k8s;
 
 namespace Ballast.Kubelet.Configuration;
 
@@ -218,7 +217,7 @@ internal sealed class KubeletFlags(Settings settings)
         (fields["kind"], fields["apiVersion"]) = (Kind, Version);
         fields["evictionHard"] = Thresholds(options.Resources.EvictionHard);
         fields["evictionSoft"] = Thresholds(options.Resources.EvictionSoft);
-        fields["registerWithTaints"] = JsonNode.Parse(KubernetesJson.Serialize(options.Node.Taints));
+        fields["registerWithTaints"] = JsonCodec.Api.SerializeToNode(options.Node.Taints);
         fields["shutdownGracePeriodCriticalPods"] = GoDuration.Format(options.Resources.ShutdownGracePeriodCriticalPods);
         fields["shutdownGracePeriodByPodPriority"] = new JsonArray([
             .. options.Resources.ShutdownGracePeriodByPodPriority.Select(group => new JsonObject
@@ -233,7 +232,7 @@ internal sealed class KubeletFlags(Settings settings)
         return fields;
 
         static JsonNode? Thresholds(IEnumerable<Threshold> all) =>
-            JsonSerializer.SerializeToNode(all.DistinctBy(t => t.Signal).ToDictionary(t => t.Signal, t => t.Value));
+            JsonCodec.Default.SerializeToNode(all.DistinctBy(t => t.Signal).ToDictionary(t => t.Signal, t => t.Value));
     }
 
     private KubeletOptions Options()

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
@@ -112,7 +112,7 @@ internal sealed class Settings(FlagSet flags)
     {
         var setting = new Setting<T>(this, flag?.Name, value);
         if (path is not null)
-            Show(path, () => setting.Value is TimeSpan time ? GoDuration.Format(time) : JsonSerializer.SerializeToNode(setting.Value));
+            Show(path, () => setting.Value is TimeSpan time ? GoDuration.Format(time) : JsonCodec.Default.SerializeToNode(setting.Value));
         OnLoad(path, field =>
         {
             var written = field is { IsSet: true } ? read(field) : null;

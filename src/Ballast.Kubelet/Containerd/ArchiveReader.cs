@@ -2,7 +2,9 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Kubelet.Nodes;
 
 namespace Ballast.Kubelet.Containerd;
@@ -14,10 +16,9 @@ internal sealed class ArchiveReader
     private const string Docker = "application/vnd.docker.";
     private const int LargestDocument = 16 << 20;
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerOptions.Web)
-    {
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull }
+    );
 
     private readonly Dictionary<string, TarEntry> _files = [];
     private readonly Dictionary<(TarEntry File, bool Unzipped), string?> _digests = [];
@@ -178,15 +179,14 @@ internal sealed class ArchiveReader
             layers.Add(new(Describe(parts[^1], isGzip || isZstd ? "image.rootfs.diff.tar.gzip" : "image.rootfs.diff.tar"), id));
         }
         const string ManifestType = "distribution.manifest.v2+json";
-        var manifest = JsonSerializer.SerializeToUtf8Bytes(
-            new
+        var manifest = Json.SerializeToUtf8Bytes(
+            new JsonObject
             {
-                SchemaVersion = 2,
-                MediaType = Docker + ManifestType,
-                Config = Describe(parts[0], "container.image.v1+json"),
-                Layers = layers.Select(layer => layer.Blob),
-            },
-            Json
+                ["schemaVersion"] = 2,
+                ["mediaType"] = Docker + ManifestType,
+                ["config"] = Json.SerializeToNode(Describe(parts[0], "container.image.v1+json")),
+                ["layers"] = new JsonArray([.. layers.Select(layer => Json.SerializeToNode(layer.Blob))]),
+            }
         );
         var made = new ArchivedBlob(OciDescriptor.DigestOf(SHA256.HashData(manifest)), manifest.Length, 0)
         {
@@ -233,7 +233,7 @@ internal sealed class ArchiveReader
         {
             return
                 Open(Find(file)) is { Length: <= LargestDocument } content
-                && await JsonSerializer.DeserializeAsync<T>(content, Json, cancel) is { } document
+                && await JsonSerializer.DeserializeAsync(content, Json.TypeInfo<T>(), cancel) is { } document
                 ? document
                 : throw Malformed(file);
         }
@@ -259,5 +259,5 @@ internal sealed class ArchiveReader
         return content;
     }
 
-    private sealed record DockerImage(string? Config, string?[]? RepoTags, string?[]? Layers);
+    internal sealed record DockerImage(string? Config, string?[]? RepoTags, string?[]? Layers);
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Cri;
 using Google.Protobuf;
@@ -43,7 +44,7 @@ internal sealed class ContentStore(ContainerdClient client)
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(await DownloadAsync(digest, cancel).Answer(cancel), JsonSerializerOptions.Web);
+            return JsonCodec.Web.Deserialize<T>(await DownloadAsync(digest, cancel).Answer(cancel));
         }
         catch (RuntimeException e) when (e.IsNotFound)
         {

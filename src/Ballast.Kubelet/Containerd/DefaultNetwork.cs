@@ -1,5 +1,5 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Runtimes.Cri;
 
@@ -35,7 +35,7 @@ internal static class DefaultNetwork
     /// <summary>A node whose Node was deleted gets other ranges when it registers again.</summary>
     internal static void Set(string path, string[] ranges, (int Value, bool IsStated) mtu)
     {
-        JsonArray wanted = [.. ranges.Select(range => new JsonArray(new JsonObject { ["subnet"] = range }))];
+        var wanted = new JsonArray([.. ranges.Select(range => new JsonArray(new JsonObject { ["subnet"] = range }))]);
         var bridge = JsonNode.Parse(File.ReadAllText(path))?["plugins"]?[0];
         if (bridge?["ipam"] is not { } ipam)
             return;
@@ -45,6 +45,6 @@ internal static class DefaultNetwork
         ipam["ranges"] = wanted;
         bridge["forceAddress"] = true; // The files of earlier releases lack it.
         if (!JsonNode.DeepEquals(before, bridge))
-            AtomicFile.Write(path, JsonSerializer.Serialize(bridge.Root), AtomicFile.Public);
+            AtomicFile.Write(path, JsonCodec.Default.Serialize(bridge.Root), AtomicFile.Public);
     }
 }

@@ -1,8 +1,8 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
-using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Kubelet.Containerd;
 
@@ -98,7 +98,7 @@ internal static class ImageArchive
 
     private static JsonArray Strings(IEnumerable<string> values) => [.. values.Select(v => (JsonNode)v)];
 
-    private static byte[] Json(JsonObject value) => JsonSerializer.SerializeToUtf8Bytes(value);
+    private static byte[] Json(JsonObject value) => JsonCodec.Default.SerializeToUtf8Bytes(value);
 
     private static string Digest(byte[] bytes) => "sha256:" + Convert.ToHexStringLower(SHA256.HashData(bytes));
 }

@@ -4,6 +4,8 @@ using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Linux;
 using Tomlyn;
 using Tomlyn.Model;
+using Tomlyn.Parsing;
+using Tomlyn.Serialization;
 
 namespace Ballast.Kubelet.Containerd;
 
@@ -60,22 +62,26 @@ internal sealed class MergedConfiguration(string path, string dropIns, ILogger l
                 options["Root"] = state;
         }
         KeepEdits(defaults);
-        var text = $"# Written at every start. Your settings belong into {dropIns}/NAME.toml.\n" + TomlSerializer.Serialize(ours);
+        var text = $"# Written at every start. Your settings belong into {dropIns}/NAME.toml.\n" + Text(ours);
         AtomicFile.Write(path, Signed(text), AtomicFile.Secret);
     }
 
     private static string Signed(string text) =>
         $"{Checksum}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))}\n{text}";
 
+    private static string Text(TomlTable table) => TomlSerializer.Serialize(table, TomlContext.Default);
+
     private static TomlTable Parse(string text, string file)
     {
         try
         {
-            return TomlSerializer.Deserialize<TomlTable>(text, new TomlSerializerOptions { SourceName = file }) ?? [];
+            return TomlSerializer.Deserialize<TomlTable>(text, TomlContext.Default) ?? [];
         }
         catch (TomlException e)
         {
-            throw new UsageException($"{file}:{e.Line}: this is not TOML: {e.Diagnostics.FirstOrDefault()?.Message ?? e.Message}");
+            // The generated serializer keeps no positions.
+            var first = SyntaxParser.Parse(text, file).Diagnostics.FirstOrDefault();
+            throw new UsageException($"{file}:{first?.Span.Start.Line + 1}: this is not TOML: {first?.Message ?? e.Message}");
         }
     }
 
@@ -186,10 +192,13 @@ internal sealed class MergedConfiguration(string path, string dropIns, ILogger l
         if (text.StartsWith(Checksum, StringComparison.Ordinal))
             return text != Signed(text[(text.IndexOf('\n') + 1)..]);
         // Earlier builds wrote no checksum, and nothing that is not among today's defaults.
-        if (!TomlSerializer.TryDeserialize<TomlTable>(text, out var found) || found is null)
+        if (!TomlSerializer.TryDeserialize<TomlTable>(text, TomlContext.Default, out var found) || found is null)
             return true;
         var merged = Parse(defaults, path);
         Merge(merged, found);
-        return TomlSerializer.Serialize(merged) != TomlSerializer.Serialize(Parse(defaults, path));
+        return Text(merged) != Text(Parse(defaults, path));
     }
 }
+
+[TomlSerializable(typeof(TomlTable))]
+internal sealed partial class TomlContext : TomlSerializerContext;

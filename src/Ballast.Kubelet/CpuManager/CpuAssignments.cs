@@ -25,7 +25,7 @@ internal sealed class CpuAssignments : IResourceManager
     private Dictionary<string, string> _applied = []; // By container id. Guarded by _reconciling.
 
     /// <summary>Upstream's <c>cpu_manager_state</c>, in version 2. Upstream takes the checksum 0 for none.</summary>
-    private sealed record Checkpoint(
+    internal sealed record Checkpoint(
         [property: JsonPropertyName("policyName")] string Policy,
         [property: JsonPropertyName("defaultCpuSet")] string Shared,
         [property: JsonPropertyName("entries")] Dictionary<string, Dictionary<string, string>>? Entries = null,

@@ -41,7 +41,7 @@ internal sealed record DeviceCheckpoint(
 {
     private const string Name = "kubelet_internal_checkpoint";
 
-    private sealed record Stored(DeviceCheckpoint Data, uint Checksum);
+    internal sealed record Stored(DeviceCheckpoint Data, uint Checksum);
 
     public static DeviceCheckpoint? Read(string folder, ILogger logger) =>
         CheckpointFile.Read(Path.Combine(folder, Name), (Stored file) => file.Data, logger);

@@ -1,6 +1,7 @@
 using System.Text;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Kubelet.DynamicResources;
 
@@ -11,7 +12,7 @@ internal sealed record PreparedClaim(
     string ClaimUID,
     string ClaimName,
     string Namespace,
-    IReadOnlyDictionary<string, object> PodUIDs,
+    IReadOnlyDictionary<string, JsonObject> PodUIDs,
     IReadOnlyDictionary<string, DriverState> DriverState
 )
 {
@@ -41,9 +42,9 @@ internal sealed class DraCheckpoint(string root)
 {
     private readonly string _path = Path.Combine(root, "dra_manager_state");
 
-    private sealed record Stored(string Data, uint Checksum);
+    internal sealed record Stored(string Data, uint Checksum);
 
-    private sealed record Content(IReadOnlyList<PreparedClaim>? ClaimInfoStateList)
+    internal sealed record Content(IReadOnlyList<PreparedClaim>? ClaimInfoStateList)
     {
         [JsonPropertyName("kind")]
         public string Kind { get; } = "DRACheckpoint";
@@ -57,7 +58,7 @@ internal sealed class DraCheckpoint(string root)
 
     public void Write(IEnumerable<PreparedClaim> claims)
     {
-        var data = JsonSerializer.Serialize(new Content([.. claims]));
+        var data = JsonCodec.Default.Serialize(new Content([.. claims]));
         CheckpointFile.Write(_path, new Stored(data, Crc32(data)));
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Nodes;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Kubelet.Allocations;
@@ -120,13 +121,13 @@ internal sealed class DraManager : IResourceManager
                 allocated.Uid(),
                 name,
                 pod.Namespace(),
-                new Dictionary<string, object>(),
+                new Dictionary<string, JsonObject>(),
                 drivers.ToDictionary(d => d.Name, _ => new DriverState(null))
             );
         // A claim that is given to another pod may get other devices, so the last pod's must be unprepared first.
         if (claim.ClaimUID != allocated.Uid() || claim.PodUIDs.Count > 0 && !claim.PodUIDs.Keys.Any(uid => IsReservedFor(allocated, uid)))
             throw new RuntimeException($"ResourceClaim {name} is still prepared for a pod that is ending");
-        Set(key, claim = claim with { PodUIDs = new Dictionary<string, object>(claim.PodUIDs) { [pod.Uid()] = new() } });
+        Set(key, claim = claim with { PodUIDs = new Dictionary<string, JsonObject>(claim.PodUIDs) { [pod.Uid()] = new() } });
         if (claim.IsPrepared)
             return;
         Dictionary<string, DriverState> states = [];

@@ -162,7 +162,13 @@ internal sealed class PromiseWriter(
     private Task WriteAsync(V1Node node, FencingPromise promise, CancellationToken cancel)
     {
         var annotations = new JsonObject { [FencingPromise.Annotation] = $"{promise}" };
-        return own.PatchAsync(new { metadata = new { resourceVersion = node.ResourceVersion(), annotations } }, cancel);
+        return own.PatchAsync(
+            new JsonObject
+            {
+                ["metadata"] = new JsonObject { ["resourceVersion"] = node.ResourceVersion(), ["annotations"] = annotations },
+            },
+            cancel
+        );
     }
 
     /// <summary>A kubelet that stops leaves its pods running. If it cannot take its promise back, the next must be quick.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Nodes;
@@ -19,7 +20,7 @@ internal sealed class LastNode(string rootFolder, ILogger logger)
     public void Remember(V1Node node)
     {
         _seen = node;
-        var text = JsonSerializer.Serialize(RequestsOf(node));
+        var text = JsonCodec.Default.Serialize(RequestsOf(node));
         if (text == _written)
             return;
         _written = text;
@@ -69,7 +70,7 @@ internal sealed class LastNode(string rootFolder, ILogger logger)
     {
         try
         {
-            return File.Exists(_file) ? JsonSerializer.Deserialize<Dictionary<string, string>>(File.ReadAllText(_file)) ?? [] : [];
+            return File.Exists(_file) ? JsonCodec.Default.Deserialize<Dictionary<string, string>>(File.ReadAllText(_file)) ?? [] : [];
         }
         catch (JsonException e)
         {

@@ -1,13 +1,13 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Volumes;
-using k8s;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -147,13 +147,20 @@ internal sealed class NodeReporter(
         var node = await _nodes.MergePatchAsync(
             null,
             options.NodeName,
-            new { metadata = new { labels = builder.Labels(), annotations } },
+            new JsonObject
+            {
+                ["metadata"] = new JsonObject
+                {
+                    ["labels"] = JsonCodec.Api.SerializeToNode(builder.Labels()),
+                    ["annotations"] = annotations,
+                },
+            },
             cancel
         );
         if (options.Node.ProviderID is not { } wanted || wanted == node.Spec?.ProviderID)
             return node;
         if (string.IsNullOrEmpty(node.Spec?.ProviderID))
-            return await _nodes.MergePatchAsync(null, options.NodeName, new { spec = new { providerID = wanted } }, cancel);
+            return await _nodes.MergePatchAsync(null, options.NodeName, new V1Node { Spec = new() { ProviderID = wanted } }, cancel);
         logger.LogWarning("The node keeps the provider id {Kept}: to get {Wanted}, delete it", node.Spec.ProviderID, wanted);
         return node;
     }
@@ -203,9 +210,9 @@ internal sealed class NodeReporter(
             && SameButForHeartbeats(_node.Status!, status)
         )
             return;
-        var patch = new JsonObject { ["status"] = JsonNode.Parse(KubernetesJson.Serialize(status)) };
+        var patch = new JsonObject { ["status"] = JsonCodec.Api.SerializeToNode(status) };
         // Addresses are merged by their type, and a dual-stack node has two of one type.
-        patch["status"]!["addresses"]?.AsArray().Add(new JsonObject { ["$patch"] = "replace" });
+        patch["status"]!["addresses"]?.AsArray().Add((JsonNode)new JsonObject { ["$patch"] = "replace" });
         // What an earlier runtime could do must not stay.
         patch["status"]!["runtimeHandlers"] ??= null;
         patch["status"]!["features"] ??= null;
@@ -228,17 +235,20 @@ internal sealed class NodeReporter(
 
     /// <summary>Of the addresses and the capacity, only what the kubelet itself reports.</summary>
     private static string Text(V1NodeStatus status, V1NodeStatus own) =>
-        KubernetesJson.Serialize(
-            new object?[]
+        JsonCodec.Api.Serialize(
+            new V1NodeStatus
             {
-                own.Addresses is null ? null : status.Addresses,
-                status.RuntimeHandlers,
-                status.Images,
-                status.Features,
-                status.DaemonEndpoints,
-                status.NodeInfo,
-                status.Capacity?.Where(c => own.Capacity.ContainsKey(c.Key)).OrderBy(c => c.Key, StringComparer.Ordinal),
-                status.Allocatable?.OrderBy(c => c.Key, StringComparer.Ordinal),
+                Addresses = own.Addresses is null ? null : status.Addresses,
+                RuntimeHandlers = status.RuntimeHandlers,
+                Images = status.Images,
+                Features = status.Features,
+                DaemonEndpoints = status.DaemonEndpoints,
+                NodeInfo = status.NodeInfo,
+                Capacity = status
+                    .Capacity?.Where(c => own.Capacity.ContainsKey(c.Key))
+                    .OrderBy(c => c.Key, StringComparer.Ordinal)
+                    .ToDictionary(),
+                Allocatable = status.Allocatable?.OrderBy(c => c.Key, StringComparer.Ordinal).ToDictionary(),
             }
         );
 

@@ -2,11 +2,11 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Threading.Channels;
 using Ballast.ApiMachinery.Protobuf;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Kubelet.Plugins;
 using Ballast.Kubelet.Pods;
 using Google.Protobuf;
 using Grpc.Core;
-using k8s;
 using k8s.Models;
 using Wire = global::KubeletPods.V1Alpha1;
 
@@ -94,7 +94,7 @@ internal sealed class PodsServer(PodWorkers workers, PodStatuses statuses, Task 
 
     private static ByteString Encode(PodStatusEntry entry)
     {
-        var json = KubernetesJson.Serialize(entry.Pod with { Status = entry.Status });
+        var json = JsonCodec.Api.Serialize(entry.Pod with { Status = entry.Status });
         return UnsafeByteOperations.UnsafeWrap(ProtobufKind.Find(new("", "v1", "Pod"))!.Encode(Encoding.UTF8.GetBytes(json)));
     }
 }

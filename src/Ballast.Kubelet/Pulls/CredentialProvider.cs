@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Caching;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Processes;
@@ -17,10 +18,9 @@ internal sealed class CredentialProvider(ProviderSettings settings, TimeProvider
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerOptions.Web)
-    {
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull }
+    );
 
     private static readonly Counter Errors = Metrics.CreateCounter(
         "kubelet_credential_provider_plugin_errors_total",
@@ -94,7 +94,12 @@ internal sealed class CredentialProvider(ProviderSettings settings, TimeProvider
             var made = await objects.CreateTokenAsync(pod, new() { Audience = wanted.Audience, ExpirationSeconds = 3600 }, cancel);
             _tokens.Set($"{owner} {pod.Uid()}", token = made.Token, TimeSpan.FromMinutes(5));
         }
-        return new(owner, token, annotations, $"{owner} {JsonSerializer.Serialize(annotations)} {(wanted.IsCachedByToken ? token : "")}");
+        return new(
+            owner,
+            token,
+            annotations,
+            $"{owner} {JsonCodec.Default.Serialize(annotations)} {(wanted.IsCachedByToken ? token : "")}"
+        );
     }
 
     /// <summary>Pods that start together share one run of the program, so none of them can cancel it.</summary>
@@ -147,17 +152,10 @@ internal sealed class CredentialProvider(ProviderSettings settings, TimeProvider
 
     private async Task<string> RunAsync(Caller caller, string repository)
     {
-        var request = new
-        {
-            settings.ApiVersion,
-            Kind = "CredentialProviderRequest",
-            Image = repository,
-            ServiceAccountToken = caller.Token,
-            ServiceAccountAnnotations = caller.Annotations,
-        };
+        var request = new Request(settings.ApiVersion, "CredentialProviderRequest", repository, caller.Token, caller.Annotations);
         var program = new ProcessSpec(settings.Program, settings.Arguments)
         {
-            Input = JsonSerializer.Serialize(request, Json) + "\n",
+            Input = Json.Serialize(request) + "\n",
             Timeout = Timeout,
             Environment = variables => settings.Environment.ToList().ForEach(set => variables[set.Name] = set.Value),
         };
@@ -178,7 +176,7 @@ internal sealed class CredentialProvider(ProviderSettings settings, TimeProvider
     {
         try
         {
-            var response = JsonSerializer.Deserialize<Response>(output, Json);
+            var response = Json.Deserialize<Response>(output);
             if (response is { Kind: "CredentialProviderResponse" } && response.ApiVersion == settings.ApiVersion)
                 return response;
         }
@@ -192,7 +190,7 @@ internal sealed class CredentialProvider(ProviderSettings settings, TimeProvider
     /// <summary>Whom the provider is asked for: the node, or a pod's service account.</summary>
     private sealed record Caller(string? Owner, string? Token, Dictionary<string, string>? Annotations, string CacheKey);
 
-    private sealed record Response(
+    internal sealed record Response(
         string? ApiVersion,
         string? Kind,
         string? CacheKeyType,
@@ -200,5 +198,13 @@ internal sealed class CredentialProvider(ProviderSettings settings, TimeProvider
         Dictionary<string, Auth?>? Auth
     );
 
-    private sealed record Auth(string? Username, string? Password);
+    internal sealed record Auth(string? Username, string? Password);
+
+    internal sealed record Request(
+        string ApiVersion,
+        string Kind,
+        string Image,
+        string? ServiceAccountToken,
+        IReadOnlyDictionary<string, string>? ServiceAccountAnnotations
+    );
 }

@@ -1,6 +1,7 @@
 using System.IO.Enumeration;
 using System.Text;
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Kubelet.Runtimes;
 
 namespace Ballast.Kubelet.Pulls;
@@ -48,8 +49,8 @@ internal sealed class Keyring
     public void AddDockerConfig(ReadOnlySpan<byte> json, bool isOlder, string? owner)
     {
         var entries = isOlder
-            ? JsonSerializer.Deserialize<Dictionary<string, Entry?>>(json, JsonSerializerOptions.Web)
-            : JsonSerializer.Deserialize<Config>(json, JsonSerializerOptions.Web)?.Auths;
+            ? JsonCodec.Web.Deserialize<Dictionary<string, Entry?>>(json)
+            : JsonCodec.Web.Deserialize<Config>(json)?.Auths;
         foreach (var (server, entry) in entries ?? [])
         {
             if (Decode(entry?.Auth) is [var name, var secret])
@@ -86,7 +87,7 @@ internal sealed class Keyring
             : [];
     }
 
-    private sealed record Config(Dictionary<string, Entry?>? Auths);
+    internal sealed record Config(Dictionary<string, Entry?>? Auths);
 
-    private sealed record Entry(string? UserName, string? Password, string? Auth);
+    internal sealed record Entry(string? UserName, string? Password, string? Auth);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Runtimes;
 
@@ -17,11 +18,9 @@ internal sealed record PullHistory(ImmutableDictionary<string, string[]> Pulled,
 /// <summary>Keeps the <see cref="PullHistory"/> in a file. A change is on the disk before it counts. Safe for concurrent use.</summary>
 internal sealed class PullRecords
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerOptions.Web)
-    {
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true }
+    );
 
     private readonly string _path;
     private readonly Lock _lock = new(); // Held while the history changes.
@@ -34,7 +33,7 @@ internal sealed class PullRecords
         try
         {
             if (File.Exists(path))
-                _history = JsonSerializer.Deserialize<PullHistory>(File.ReadAllBytes(path), Json) ?? throw new JsonException("it is null");
+                _history = Json.Deserialize<PullHistory>(File.ReadAllBytes(path)) ?? throw new JsonException("it is null");
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
         {
@@ -55,7 +54,7 @@ internal sealed class PullRecords
                 return;
             try
             {
-                AtomicFile.Write(_path, JsonSerializer.Serialize(changed, Json), AtomicFile.Secret);
+                AtomicFile.Write(_path, Json.Serialize(changed), AtomicFile.Secret);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {

@@ -1,4 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Client.Access;
 using Ballast.ComponentBase.Commands;
@@ -11,7 +13,6 @@ using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Stats;
-using k8s;
 using k8s.Models;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting;
@@ -190,7 +191,12 @@ internal sealed class KubeletServer(
         var configuration = options.InEffect();
         if (runtimes.Ordinary.Cgroups is { } cgroups)
             configuration["cgroupDriver"] = cgroups.Driver.Name; // The runtime has the last word.
-        return http.Response.WriteAsJsonAsync(new { kubeletconfig = configuration }, http.RequestAborted);
+        return http.Response.WriteAsJsonAsync(
+            new JsonObject { ["kubeletconfig"] = configuration.DeepClone() },
+            JsonCodec.Web.TypeInfo<JsonObject>(),
+            contentType: null,
+            http.RequestAborted
+        );
     }
 
     private IEnumerable<V1Pod> AllPods => statuses.All.Select(e => e.Pod with { Status = e.Status });
@@ -201,7 +207,7 @@ internal sealed class KubeletServer(
     {
         http.Response.ContentType = "application/json";
         return http.Response.WriteAsync(
-            KubernetesJson.Serialize(
+            JsonCodec.Api.Serialize(
                 new V1PodList
                 {
                     ApiVersion = "v1",

@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client.Fencing;
 using Ballast.Client.Nodes;
 using Ballast.ComponentBase.Serving;
@@ -35,17 +36,20 @@ internal sealed class PeerEndpoints(
         if (http.Request.Path.Value?.Split('/') is not [_, _, var meant, var question] || meant != nodeName)
             throw new RequestRefusedException(StatusCodes.Status404NotFound, $"this is the node {nodeName}");
         var (caller, about) = (CertificateIdentity.Of(http.Connection.ClientCertificate!), $"{http.Request.Query["node"]}");
-        object answer = (question, caller.CommonName) switch
+        var answer = (question, caller.CommonName) switch
         {
-            ("reach", ControllerManager) => await ReachesAsync(about, http.RequestAborted),
-            ("pods", ControllerManager) => await servingPods(http.RequestAborted),
-            ("vouched" or "withdraw", ControllerManager) => _grants.SinceGranted(about, withdraw: question == "withdraw"),
+            ("reach", ControllerManager) => JsonCodec.Web.Serialize(await ReachesAsync(about, http.RequestAborted)),
+            ("pods", ControllerManager) => JsonCodec.Web.Serialize(await servingPods(http.RequestAborted)),
+            ("vouched" or "withdraw", ControllerManager) => JsonCodec.Web.Serialize(
+                _grants.SinceGranted(about, withdraw: question == "withdraw")
+            ),
             ("vouch", var name)
                 when name.StartsWith(NodePrefix, StringComparison.Ordinal) && caller.Organizations.Contains("system:nodes") =>
-                _grants.Grant(name[NodePrefix.Length..]),
+                JsonCodec.Web.Serialize(_grants.Grant(name[NodePrefix.Length..])),
             _ => throw new RequestRefusedException(StatusCodes.Status403Forbidden, $"Forbidden (user={caller.CommonName})"),
         };
-        await http.Response.WriteAsJsonAsync(answer, http.RequestAborted);
+        http.Response.ContentType = "application/json; charset=utf-8";
+        await http.Response.WriteAsync(answer, http.RequestAborted);
     }
 
     private Task<bool> ReachesAsync(string about, CancellationToken cancel) =>

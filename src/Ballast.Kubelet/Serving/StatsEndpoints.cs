@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Metrics;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Stats;
@@ -10,10 +11,9 @@ namespace Ballast.Kubelet.Serving;
 /// <summary>Serves <c>/stats/summary</c>, <c>/metrics/resource</c> and <c>/metrics/cadvisor</c>.</summary>
 internal sealed class StatsEndpoints(StatsProvider stats, PodWorkers workers, VolumeUsage volumes)
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull }
+    );
 
     public async Task SummaryAsync(HttpContext http)
     {
@@ -21,7 +21,8 @@ internal sealed class StatsEndpoints(StatsProvider stats, PodWorkers workers, Vo
         var summary = SwapUsage.AddTo(await stats.SummaryAsync(withStorage: full, cancel));
         await http.Response.WriteAsJsonAsync(
             full ? await WithVolumesAsync(await stats.WithNetworkAsync(summary, cancel)) : summary,
-            Json,
+            Json.TypeInfo<Summary>(),
+            contentType: null,
             cancel
         );
     }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Volumes;
@@ -19,7 +19,7 @@ internal sealed class UserNamespaceManager(PodFolders folders, PodStatuses statu
 {
     private readonly Lock _lock = new();
 
-    private sealed record Stored(IdMapping[]? UidMappings, IdMapping[]? GidMappings);
+    internal sealed record Stored(IdMapping[]? UidMappings, IdMapping[]? GidMappings);
 
     /// <summary>Null if the pod uses the machine's users.</summary>
     /// <exception cref="RuntimeException">There is no range for it.</exception>
@@ -40,7 +40,7 @@ internal sealed class UserNamespaceManager(PodFolders folders, PodStatuses statu
             if (taken.Exists(other => other.HostId < id + idsPerPod && id < other.HostId + other.Length))
                 continue;
             var mapping = new IdMapping(id, idsPerPod);
-            CheckpointFile.Write(FileOf(podUid), new Stored([mapping], [mapping]), JsonSerializerOptions.Web);
+            CheckpointFile.Write(FileOf(podUid), new Stored([mapping], [mapping]), JsonCodec.Web);
             return mapping;
         }
         throw new RuntimeException($"could not find an empty slot to allocate a user namespace among the ids {first} to {end - 1}");
@@ -65,7 +65,7 @@ internal sealed class UserNamespaceManager(PodFolders folders, PodStatuses statu
             : null;
 
     private IdMapping? Read(string podUid) =>
-        CheckpointFile.Read(FileOf(podUid), (Stored file) => file, logger, JsonSerializerOptions.Web)?.UidMappings?.FirstOrDefault();
+        CheckpointFile.Read(FileOf(podUid), (Stored file) => file, logger, JsonCodec.Web)?.UidMappings?.FirstOrDefault();
 
     private string FileOf(string podUid) => Path.Combine(folders.Of(podUid), "userns");
 }

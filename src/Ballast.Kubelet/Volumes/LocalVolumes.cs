@@ -64,7 +64,7 @@ internal sealed class LocalVolumes(ApiClient api, OwnNode node, PodEnvironment e
             PodFolders.Delete(folder);
         }
         var annotations = new JsonObject { [request] = null, [LocalPath.CreatedOnNodeAnnotation + name] = null };
-        await node.PatchAsync(new { metadata = new { annotations } }, cancel);
+        await node.PatchAsync(new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } }, cancel);
     }
 
     /// <summary>Records every folder, also those of an earlier release and those that no pod uses now.</summary>
@@ -126,7 +126,7 @@ internal sealed class LocalVolumes(ApiClient api, OwnNode node, PodEnvironment e
     {
         var annotations = names.ToDictionary(name => LocalPath.CreatedOnNodeAnnotation + name, _ => "true");
         if (annotations.Count > 0)
-            await node.PatchAsync(new { metadata = new { annotations } }, cancel);
+            await node.PatchAsync(new V1ObjectMeta { Annotations = annotations }.AsPatch(), cancel);
     }
 
     private void Create(string folder)

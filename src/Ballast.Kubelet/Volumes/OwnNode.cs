@@ -1,6 +1,6 @@
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Client.Informers;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Volumes;
@@ -45,8 +45,15 @@ internal sealed class OwnNode
     /// <summary>As the API has it now; null while it is not registered.</summary>
     public Task<V1Node?> ReadAsync(CancellationToken cancel) => _nodes.FindAsync(null, Name, cancel);
 
-    public Task PatchAsync(object patch, CancellationToken cancel, string? subresource = null) =>
+    public Task PatchAsync(Patch<V1Node> patch, CancellationToken cancel, string? subresource = null) =>
         _nodes.MergePatchAsync(null, Name, patch, cancel, subresource);
 
-    private static string Settings(V1Node node) => KubernetesJson.Serialize(new object?[] { node.Uid(), node.Labels(), node.Spec });
+    private static string Settings(V1Node node) =>
+        JsonCodec.Api.Serialize(
+            new V1Node
+            {
+                Metadata = new() { Uid = node.Uid(), Labels = node.Labels() },
+                Spec = node.Spec,
+            }
+        );
 }

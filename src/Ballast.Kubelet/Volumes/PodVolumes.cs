@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.ComponentBase.Linux;
@@ -6,7 +7,6 @@ using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Serving;
 using Ballast.Kubelet.Stats;
-using k8s;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -226,7 +226,14 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
 
     /// <summary>As upstream, a change to the pod refreshes its volumes at once. So does the end of its tokens.</summary>
     private string VersionOf(V1Pod pod) =>
-        KubernetesJson.Serialize(new object?[] { pod.Generation(), pod.Labels(), pod.Annotations(), environment.Objects.OwnRevocations });
+        JsonCodec.Api.Serialize(
+            new V1ObjectMeta
+            {
+                Generation = pod.Generation(),
+                Labels = pod.Labels(),
+                Annotations = pod.Annotations(),
+            }
+        ) + environment.Objects.OwnRevocations;
 
     private static bool IsFailure(Exception e) =>
         e is RuntimeException or IOException or UnauthorizedAccessException or HttpOperationException or HttpRequestException;

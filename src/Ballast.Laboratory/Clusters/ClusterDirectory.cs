@@ -1,10 +1,11 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
+using Ballast.Admin.Pki;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 using Ballast.Etcd;
 
@@ -13,11 +14,20 @@ namespace Ballast.Laboratory.Clusters;
 /// <summary>A cluster's folder, <c>DATA-DIR/NAME</c>: its spec and the root folders of its hosts.</summary>
 public sealed class ClusterDirectory(string dataDirectory, string name)
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        WriteIndented = true,
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web)
+        {
+            WriteIndented = true,
+            Converters =
+            {
+                JsonCodec.CamelCase<HostRole>(),
+                JsonCodec.CamelCase<Topology>(),
+                JsonCodec.CamelCase<KeyAlgorithm>(),
+                JsonCodec.CamelCase<PodRuntime>(),
+                JsonCodec.CamelCase<LoadBalancerKind>(),
+            },
+        }
+    );
 
     /// <summary>The default cluster name.</summary>
     public const string DefaultName = "ballast";
@@ -95,7 +105,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
             };
         try
         {
-            return JsonSerializer.Deserialize<ClusterSpec>(File.ReadAllText(SpecFile), Json) ?? throw new JsonException("it is empty");
+            return Json.Deserialize<ClusterSpec>(File.ReadAllText(SpecFile)) ?? throw new JsonException("it is empty");
         }
         catch (JsonException damaged)
         {
@@ -106,7 +116,7 @@ public sealed class ClusterDirectory(string dataDirectory, string name)
         }
     }
 
-    public void Save(ClusterSpec spec) => AtomicFile.Write(SpecFile, JsonSerializer.Serialize(spec, Json) + "\n", AtomicFile.Public);
+    public void Save(ClusterSpec spec) => AtomicFile.Write(SpecFile, Json.Serialize(spec) + "\n", AtomicFile.Public);
 
     /// <summary>Prevents other commands from changing this cluster until it is disposed.</summary>
     /// <exception cref="ClusterException">

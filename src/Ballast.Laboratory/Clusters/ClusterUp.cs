@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
@@ -9,6 +8,7 @@ using Ballast.Admin.Pki;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Setup.Rendering;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.PodEncryption;
@@ -207,7 +207,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             {
                 Hint = $"ballast up{directory.Flags}",
             };
-        if (!directory.WasFormed && JsonSerializer.Serialize(scaled.FromFile) != JsonSerializer.Serialize(spec.FromFile))
+        if (!directory.WasFormed && JsonCodec.Default.Serialize(scaled.FromFile) != JsonCodec.Default.Serialize(spec.FromFile))
             await Task.WhenAll(spec.Hosts.Except(spec.Fronts).Select(host => ForgetFlagsAsync(host, cancel)));
         directory.Save(scaled);
         return scaled;

@@ -1,8 +1,8 @@
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Laboratory.Clusters;
 

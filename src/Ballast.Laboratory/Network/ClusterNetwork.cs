@@ -1,8 +1,8 @@
 using System.Globalization;
-using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Prerequisites;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Processes;
 using Ballast.Laboratory.Clusters;
@@ -139,7 +139,7 @@ internal sealed class ClusterNetwork(ClusterSpec spec)
     /// <summary>The injected faults.</summary>
     public HostFaults Faults =>
         File.Exists(NotesOf(spec.Subnet))
-            ? JsonSerializer.Deserialize<HostFaults>(File.ReadAllText(NotesOf(spec.Subnet)))!
+            ? JsonCodec.Default.Deserialize<HostFaults>(File.ReadAllText(NotesOf(spec.Subnet)))!
             : HostFaults.None;
 
     /// <summary>Replaces the injected faults.</summary>
@@ -162,7 +162,7 @@ internal sealed class ClusterNetwork(ClusterSpec spec)
             SlowDown(faults, before, machineOf);
             throw;
         }
-        AtomicFile.Write(NotesOf(spec.Subnet), JsonSerializer.Serialize(faults), AtomicFile.Public);
+        AtomicFile.Write(NotesOf(spec.Subnet), JsonCodec.Default.Serialize(faults), AtomicFile.Public);
         return faults;
     }
 

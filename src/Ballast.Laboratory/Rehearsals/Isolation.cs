@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Ballast.Admin;
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Laboratory.Rehearsals;

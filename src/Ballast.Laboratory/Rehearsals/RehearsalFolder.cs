@@ -1,6 +1,6 @@
-using System.Text.Json;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Upgrades;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Laboratory.Rehearsals;
@@ -17,10 +17,10 @@ public sealed class RehearsalFolder(string path)
 
     internal string Below(string name) => System.IO.Path.Combine(Path, name);
 
-    internal void Write<T>(T message) => AtomicFile.Write(FileOf<T>(), JsonSerializer.Serialize(message), AtomicFile.Secret);
+    internal void Write<T>(T message) => AtomicFile.Write(FileOf<T>(), JsonCodec.Default.Serialize(message), AtomicFile.Secret);
 
     internal T? Find<T>()
-        where T : class => File.Exists(FileOf<T>()) ? JsonSerializer.Deserialize<T>(File.ReadAllBytes(FileOf<T>())) : null;
+        where T : class => File.Exists(FileOf<T>()) ? JsonCodec.Default.Deserialize<T>(File.ReadAllBytes(FileOf<T>())) : null;
 
     private string FileOf<T>() => Below($"{typeof(T).Name}.json");
 }

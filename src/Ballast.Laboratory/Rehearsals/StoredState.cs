@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
-using k8s;
 
 namespace Ballast.Laboratory.Rehearsals;
 
@@ -36,7 +36,7 @@ internal sealed record StoredItem(string Key, string Resource, string Name, long
 
     public JsonObject ToDocument() => JsonNode.Parse(Content, null, JsonText.Stored)!.AsObject();
 
-    public T As<T>() => KubernetesJson.Deserialize<T>(new MemoryStream(Content!));
+    public T As<T>() => JsonCodec.Api.Deserialize<T>(new MemoryStream(Content!))!;
 }
 
 /// <summary>All objects of a cluster at one revision, but its events.</summary>
@@ -72,5 +72,5 @@ internal sealed record StoredState(long Revision, IReadOnlyDictionary<string, St
         return new(revision, items, kinds);
     }
 
-    private sealed record Page(long Revision, string? Next, IReadOnlyList<string> Kinds, IReadOnlyList<StoredItem> Items);
+    internal sealed record Page(long Revision, string? Next, IReadOnlyList<string> Kinds, IReadOnlyList<StoredItem> Items);
 }

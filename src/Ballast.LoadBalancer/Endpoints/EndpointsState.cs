@@ -1,4 +1,6 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
 using Ballast.LoadBalancer.Backends;
 using Microsoft.Extensions.Logging;
@@ -44,8 +46,8 @@ internal sealed class EndpointsState(string path, ILogger<EndpointsState> log)
         try
         {
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-            var state = new { backends = backends.Select(b => b.ToString()).Order(StringComparer.Ordinal) };
-            AtomicFile.Write(Path.GetFullPath(path), JsonSerializer.Serialize(state), AtomicFile.Public);
+            var state = new JsonObject { ["backends"] = backends.Select(b => b.ToString()).Order(StringComparer.Ordinal).ToJsonArray() };
+            AtomicFile.Write(Path.GetFullPath(path), JsonCodec.Default.Serialize(state), AtomicFile.Public);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

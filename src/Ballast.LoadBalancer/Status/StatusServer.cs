@@ -1,5 +1,5 @@
 using System.Net;
-using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Serving;
@@ -43,7 +43,7 @@ internal sealed class StatusServer(
         context.Request.Path.Value switch
         {
             "/" => Answer(context, report.Html(), type: "text/html; charset=utf-8"),
-            "/status" => context.Response.WriteAsJsonAsync(report.Current),
+            "/status" => Answer(context, JsonCodec.Web.Serialize(report.Current), type: "application/json; charset=utf-8"),
             "/watch" => WatchAsync(context),
             "/readyz" => AnswerReadyz(context),
             "/readyz/bgp" when Bgp is not null => Bgp.Problem is { } problem
@@ -58,7 +58,7 @@ internal sealed class StatusServer(
     {
         context.Response.ContentType = "application/jsonl";
         await foreach (var status in report.WatchAsync(context.RequestAborted))
-            await context.Response.WriteAsync(JsonSerializer.Serialize(status, JsonSerializerOptions.Web) + "\n", context.RequestAborted);
+            await context.Response.WriteAsync(JsonCodec.Web.Serialize(status) + "\n", context.RequestAborted);
     }
 
     private Task AnswerReadyz(HttpContext context)

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Threading.RateLimiting;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Monitoring.Dashboard.Content;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -20,11 +21,13 @@ internal sealed class DashboardHandler(Func<Page?> page, Sessions sessions, Time
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web)
+        {
+            DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+            Converters = { JsonCodec.CamelCase<Health>() },
+        }
+    );
 
     /// <summary>By address, so that someone who guesses cannot lock the others out.</summary>
     private readonly PartitionedRateLimiter<IPAddress> _logins = PartitionedRateLimiter.Create<IPAddress, IPAddress>(address =>
@@ -120,22 +123,14 @@ internal sealed class DashboardHandler(Func<Page?> page, Sessions sessions, Time
             if (sections.Count == 0 && now.ToUnixTimeSeconds() == second)
                 continue;
             second = now.ToUnixTimeSeconds();
-            var message = JsonSerializer.Serialize(
-                new
-                {
-                    current.Cluster,
-                    now,
-                    sections,
-                },
-                Json
-            );
+            var message = Json.Serialize(new Update(current.Cluster, now, sections));
             await http.Response.WriteAsync($"data: {message}\n\n", http.RequestAborted);
         } while (await timer.WaitForNextTickAsync(http.RequestAborted) && sessions.IsOpen(session) && !stopping.IsCancellationRequested);
 
         bool Changed(KeyValuePair<string, Item[]> section)
         {
             var before = sent.GetValueOrDefault(section.Key);
-            sent[section.Key] = JsonSerializer.Serialize(section.Value, Json);
+            sent[section.Key] = Json.Serialize(section.Value);
             return sent[section.Key] != before;
         }
     }
@@ -152,4 +147,6 @@ internal sealed class DashboardHandler(Func<Page?> page, Sessions sessions, Time
         (http.Response.StatusCode, http.Response.ContentType) = (code, "text/plain");
         return http.Response.WriteAsync(why + "\n", http.RequestAborted);
     }
+
+    internal sealed record Update(string Cluster, DateTimeOffset Now, Dictionary<string, Item[]> Sections);
 }

@@ -1,8 +1,8 @@
 using System.Net.Sockets;
-using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Status;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Serving;
 using Ballast.Monitoring.Dashboard.Content;
@@ -36,7 +36,7 @@ public sealed class DashboardServer(SecureServing serving, string password, Comp
     /// <param name="newest">The last line that was not empty; null if that is out of date.</param>
     public Task RelayAsync(Func<string?> newest, CancellationToken cancel) =>
         ServeAsync(
-            () => newest() is { } line ? JsonSerializer.Deserialize<Page>(line) : null,
+            () => newest() is { } line ? JsonCodec.Default.Deserialize<Page>(line) : null,
             () => Task.Delay(Timeout.Infinite, cancel).ContinueWith(_ => { }, TaskScheduler.Default),
             cancel
         );
@@ -50,7 +50,7 @@ public sealed class DashboardServer(SecureServing serving, string password, Comp
         {
             if (page() is not { } current)
                 continue;
-            var line = JsonSerializer.Serialize(current);
+            var line = JsonCodec.Default.Serialize(current);
             await lines.WriteLineAsync(line == last ? "" : line);
             last = line;
         }

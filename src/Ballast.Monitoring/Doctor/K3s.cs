@@ -1,7 +1,7 @@
 using System.Net;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using k8s.Models;
 
@@ -18,7 +18,7 @@ internal static class K3s
     {
         if (node.GetAnnotation(NodeArguments) is not { } json)
             yield break;
-        var arguments = JsonSerializer.Deserialize<string[]>(json) ?? [];
+        var arguments = JsonCodec.Default.Deserialize<string[]>(json) ?? [];
         // The etcd leader checks every member and keeps this condition current.
         var votes = node.Status?.Conditions?.Any(c => c is { Type: "EtcdIsVoter", Status: "False" }) != true;
         if (node.IsEtcd)

@@ -1,9 +1,9 @@
 using System.Net;
 using Ballast.Admin.Status;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Monitoring.Doctor.Checks;
 using Ballast.Monitoring.Observations;
-using k8s;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -72,7 +72,7 @@ internal sealed record ServerFacts(
         var latest = time.GetUtcNow();
         var date = response.Headers.Date ?? latest;
         return new(
-            KubernetesJson.Deserialize<VersionInfo>(await response.Content.ReadAsStringAsync(cancel))?.GitVersion
+            JsonCodec.Api.Deserialize<VersionInfo>(await response.Content.ReadAsStringAsync(cancel))?.GitVersion
                 ?? throw new NotSeenException("this is not a Kubernetes API server"),
             date > latest ? date - latest
                 : date < earliest ? date - earliest

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Monitoring.Prometheus;
 
@@ -86,7 +87,7 @@ public sealed class AlertProof(PrometheusApi prometheus, TimeProvider time)
         var file = Directory.Exists(path) ? Path.Combine(path, "report.json") : path;
         try
         {
-            var report = JsonSerializer.Deserialize<Report>(File.ReadAllText(file), JsonSerializerOptions.Web);
+            var report = JsonCodec.Web.Deserialize<Report>(File.ReadAllText(file));
             Drill[] played = [.. (report?.Scenarios ?? []).Where(drill => drill?.FaultAt > 0)];
             return played.Length > 0 ? played : throw new ClusterException($"{file} has no scenario that injected a fault", 2);
         }
@@ -102,5 +103,5 @@ public sealed class AlertProof(PrometheusApi prometheus, TimeProvider time)
     /// <summary>Fault and repair are in seconds after the start.</summary>
     internal sealed record Drill(string Scenario, DateTimeOffset Started, DateTimeOffset Finished, double? FaultAt, double? RepairedAt);
 
-    private sealed record Report(Drill[]? Scenarios);
+    internal sealed record Report(Drill[]? Scenarios);
 }

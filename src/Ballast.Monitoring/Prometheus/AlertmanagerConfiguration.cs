@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 
@@ -17,7 +18,13 @@ public static class AlertmanagerConfiguration
         {
             return settings.ConfigFile is { } file
                 ? AlertmanagerFile.Read(file)
-                : PrometheusYaml.Write(new { Route = Routes(), Receivers = Receivers(settings) });
+                : PrometheusYaml.Write(
+                    new JsonObject
+                    {
+                        ["route"] = PrometheusYaml.Fields(Routes()),
+                        ["receivers"] = PrometheusYaml.Fields(Receivers(settings)),
+                    }
+                );
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -44,27 +51,28 @@ public static class AlertmanagerConfiguration
             new(Nobody, [], []),
         ];
 
-    private static object[] Webhooks(SecretUrl? url, bool sendResolved) => url is null ? [] : [new { Url = url.Read(), sendResolved }];
+    private static JsonObject[] Webhooks(SecretUrl? url, bool sendResolved) =>
+        url is null ? [] : [new JsonObject { ["url"] = url.Read(), ["send_resolved"] = sendResolved }];
 
-    private static object Mail(MailSettings mail) =>
-        new
+    private static JsonObject Mail(MailSettings mail) =>
+        new JsonObject
         {
-            To = string.Join(", ", mail.To),
-            From = mail.Sender,
-            mail.Smarthost,
-            AuthUsername = mail.Username,
-            AuthPassword = mail.PasswordFile is { } file ? Password(file) : null,
+            ["to"] = string.Join(", ", mail.To),
+            ["from"] = mail.Sender,
+            ["smarthost"] = mail.Smarthost,
+            ["auth_username"] = mail.Username,
+            ["auth_password"] = mail.PasswordFile is { } file ? Password(file) : null,
             // Port 465 has TLS from the start, and Alertmanager would demand STARTTLS inside it.
-            RequireTls = mail.RequireTls && !mail.Smarthost.EndsWith(":465", StringComparison.Ordinal),
-            SendResolved = true,
+            ["require_tls"] = mail.RequireTls && !mail.Smarthost.EndsWith(":465", StringComparison.Ordinal),
+            ["send_resolved"] = true,
         };
 
     private static string Password(string file) =>
         File.ReadAllText(file).TrimEnd('\r', '\n') is { Length: > 0 } text ? text : throw new ClusterException($"{file} is empty", 2);
 
-    private sealed record Receiver(string Name, object[] WebhookConfigs, object[] EmailConfigs);
+    internal sealed record Receiver(string Name, JsonObject[] WebhookConfigs, JsonObject[] EmailConfigs);
 
-    private sealed record Route(string Receiver, string? GroupWait = null, string? GroupInterval = null, string? RepeatInterval = null)
+    internal sealed record Route(string Receiver, string? GroupWait = null, string? GroupInterval = null, string? RepeatInterval = null)
     {
         public string[] GroupBy { get; init; } = [];
 

@@ -1,5 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Monitoring.Prometheus;
 
@@ -10,13 +12,11 @@ internal static class GrafanaDashboard
     private const string Instance = "{{instance}}";
     private const int Day = 86400;
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        WriteIndented = true,
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web) { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
+    );
 
-    private static readonly object Datasource = new { Type = "prometheus", Uid = "${datasource}" };
+    private static JsonObject Datasource => new JsonObject { ["type"] = "prometheus", ["uid"] = "${datasource}" };
 
     private static readonly Panel[] Numbers =
     [
@@ -48,41 +48,41 @@ internal static class GrafanaDashboard
     ];
 
     public static string Render() =>
-        JsonSerializer.Serialize(
-            new
+        Json.Serialize(
+            new JsonObject
             {
-                Uid = "ballast-control-plane",
-                Title = "Ballast / Control plane",
-                SchemaVersion = 39,
-                Refresh = "10s",
-                Time = new { From = "now-1h", To = "now" },
-                Templating = new
+                ["uid"] = "ballast-control-plane",
+                ["title"] = "Ballast / Control plane",
+                ["schemaVersion"] = 39,
+                ["refresh"] = "10s",
+                ["time"] = new JsonObject { ["from"] = "now-1h", ["to"] = "now" },
+                ["templating"] = new JsonObject
                 {
-                    List = new object[]
-                    {
-                        new
+                    ["list"] = new JsonArray(
+                        new JsonObject
                         {
-                            Name = "datasource",
-                            Type = "datasource",
-                            Query = "prometheus",
+                            ["name"] = "datasource",
+                            ["type"] = "datasource",
+                            ["query"] = "prometheus",
                         },
-                        new
+                        new JsonObject
                         {
-                            Name = "cluster",
-                            Type = "query",
-                            Datasource,
-                            Query = "label_values(ballast_failure_budget, cluster)",
-                            Refresh = 2,
-                        },
-                    },
-                },
-                Panels = Numbers
-                    .Select((panel, i) => panel.At(1 + i, "stat", new(i * 4, 0, 4, 4)))
-                    .Concat(
-                        Graphs.Select((panel, i) => panel.At(1 + Numbers.Length + i, "timeseries", new(i % 3 * 8, 4 + i / 3 * 8, 8, 8)))
+                            ["name"] = "cluster",
+                            ["type"] = "query",
+                            ["datasource"] = Datasource,
+                            ["query"] = "label_values(ballast_failure_budget, cluster)",
+                            ["refresh"] = 2,
+                        }
                     ),
-            },
-            Json
+                },
+                ["panels"] = new JsonArray([
+                    .. Numbers
+                        .Select((panel, i) => panel.At(1 + i, "stat", new(i * 4, 0, 4, 4)))
+                        .Concat(
+                            Graphs.Select((panel, i) => panel.At(1 + Numbers.Length + i, "timeseries", new(i % 3 * 8, 4 + i / 3 * 8, 8, 8)))
+                        ),
+                ]),
+            }
         ) + "\n";
 
     private static string Rate(string counter, string by) => $"sum by ({by}) (rate({counter}{{{Own}}}[2m]))";
@@ -102,28 +102,43 @@ internal static class GrafanaDashboard
     {
         public Threshold[] Colors { get; init; } = [new("green", null)];
 
-        public object At(int id, string type, Position gridPos) =>
-            new
+        public JsonObject At(int id, string type, Position gridPos) =>
+            new JsonObject
             {
-                id,
-                Title,
-                type,
-                gridPos,
-                Datasource,
-                Targets = new[]
+                ["id"] = id,
+                ["title"] = Title,
+                ["type"] = type,
+                ["gridPos"] = new JsonObject
                 {
-                    new
-                    {
-                        RefId = "A",
-                        Expr = Query,
-                        LegendFormat = Legend,
-                        Instant = type == "stat",
-                    },
+                    ["x"] = gridPos.X,
+                    ["y"] = gridPos.Y,
+                    ["w"] = gridPos.W,
+                    ["h"] = gridPos.H,
                 },
-                FieldConfig = new
+                ["datasource"] = Datasource,
+                ["targets"] = new JsonArray(
+                    new JsonObject
+                    {
+                        ["refId"] = "A",
+                        ["expr"] = Query,
+                        ["legendFormat"] = Legend,
+                        ["instant"] = type == "stat",
+                    }
+                ),
+                ["fieldConfig"] = new JsonObject
                 {
-                    Defaults = new { Unit, Thresholds = new { Mode = "absolute", Steps = Colors } },
-                    Overrides = Array.Empty<object>(),
+                    ["defaults"] = new JsonObject
+                    {
+                        ["unit"] = Unit,
+                        ["thresholds"] = new JsonObject
+                        {
+                            ["mode"] = "absolute",
+                            ["steps"] = new JsonArray([
+                                .. Colors.Select(step => new JsonObject { ["color"] = step.Color, ["value"] = step.Value }),
+                            ]),
+                        },
+                    },
+                    ["overrides"] = new JsonArray(),
                 },
             };
     }

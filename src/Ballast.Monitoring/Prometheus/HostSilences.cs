@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Monitoring.Prometheus;

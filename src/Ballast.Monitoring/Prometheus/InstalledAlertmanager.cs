@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Monitoring.Prometheus;

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Prerequisites;
@@ -108,9 +109,14 @@ public sealed class MachineMonitor(HostPaths paths, IPAddress address, TimeProvi
             (MonitoringFiles.Rules, setup.Rules),
             (MonitoringFiles.Configuration, setup.Prometheus),
             (MonitorDaemons.AlertmanagerConfig, setup.Alertmanager),
-            (MonitorDaemons.AlertmanagerWebConfig, PrometheusYaml.Write(new { TlsServerConfig = server })),
-            (MonitorDaemons.GossipConfig, PrometheusYaml.Write(new { TlsServerConfig = server, TlsClientConfig = client })),
-            ("amtool.yml", PrometheusYaml.Write(new { TlsConfig = client })),
+            (MonitorDaemons.AlertmanagerWebConfig, PrometheusYaml.Write(new JsonObject { ["tls_server_config"] = server.DeepClone() })),
+            (
+                MonitorDaemons.GossipConfig,
+                PrometheusYaml.Write(
+                    new JsonObject { ["tls_server_config"] = server.DeepClone(), ["tls_client_config"] = client.DeepClone() }
+                )
+            ),
+            ("amtool.yml", PrometheusYaml.Write(new JsonObject { ["tls_config"] = client.DeepClone() })),
         ];
     }
 

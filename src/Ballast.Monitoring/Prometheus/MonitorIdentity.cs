@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
 using Ballast.Admin.Pki;
 using Ballast.Client.Access;
 
@@ -45,22 +46,22 @@ public static class MonitorIdentity
         }
     }
 
-    internal static object ClientTls(string file = File, bool verify = true) =>
-        new
+    internal static JsonObject ClientTls(string file = File, bool verify = true) =>
+        new JsonObject
         {
-            CertFile = file,
-            KeyFile = file,
-            CaFile = file,
-            ServerName = Name,
-            InsecureSkipVerify = !verify,
+            ["cert_file"] = file,
+            ["key_file"] = file,
+            ["ca_file"] = file,
+            ["server_name"] = Name,
+            ["insecure_skip_verify"] = !verify,
         };
 
-    internal static object ServerTls(string file) =>
-        new
+    internal static JsonObject ServerTls(string file) =>
+        new JsonObject
         {
-            CertFile = file,
-            KeyFile = file,
-            ClientCaFile = file,
-            ClientAuthType = "RequireAndVerifyClientCert",
+            ["cert_file"] = file,
+            ["key_file"] = file,
+            ["client_ca_file"] = file,
+            ["client_auth_type"] = "RequireAndVerifyClientCert",
         };
 }

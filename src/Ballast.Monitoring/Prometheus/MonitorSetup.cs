@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Monitoring.Prometheus;
 
@@ -18,7 +18,7 @@ public sealed record MonitorSetup(IReadOnlyList<string> Monitors, string Identit
             alertmanager
         );
 
-    public string Digest() => Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(this)));
+    public string Digest() => Convert.ToHexStringLower(SHA256.HashData(JsonCodec.Default.SerializeToUtf8Bytes(this)));
 
     /// <summary>Without the secrets.</summary>
     public override string ToString() => string.Join(", ", Monitors);

@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Http;
 
 namespace Ballast.Monitoring.Prometheus;
@@ -52,7 +53,7 @@ public sealed class PrometheusApi(Uri url, string password = "") : IDisposable
     {
         try
         {
-            var answer = await _http.GetFromJsonAsync<JsonElement>($"/api/v1/{path}", cancel);
+            var answer = await _http.GetFromJsonAsync($"/api/v1/{path}", JsonCodec.Web.TypeInfo<JsonElement>(), cancel);
             return [.. answer.GetProperty("data").GetProperty(field).EnumerateArray()];
         }
         catch (Exception silent) when (IsUnanswered(silent))

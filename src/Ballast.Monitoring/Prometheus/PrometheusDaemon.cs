@@ -1,6 +1,7 @@
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Prerequisites;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Monitoring.Prometheus;
 

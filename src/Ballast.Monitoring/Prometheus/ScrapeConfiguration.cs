@@ -1,9 +1,11 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Status;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Monitoring.Prometheus;
 
@@ -35,8 +37,6 @@ public sealed record ScrapeConfiguration(string Cluster, IReadOnlyList<ScrapedHo
     private const string NotFromNodes =
         ".*:.*|ALERTS.*|(apiserver|etcd|grpc|leader_election|node_collector)_.*"
         + "|ballast_(backup|change_log|drill|failure|leader|unheard).*";
-
-    private static readonly string[] MetricName = ["__name__"];
 
     private static readonly Job[] Jobs =
     [
@@ -80,17 +80,17 @@ public sealed record ScrapeConfiguration(string Cluster, IReadOnlyList<ScrapedHo
     /// <param name="seconds">Between two scrapes; 2 to 30.</param>
     internal string Render(int seconds) =>
         PrometheusYaml.Write(
-            new
+            new JsonObject
             {
-                Global = new
+                ["global"] = new JsonObject
                 {
-                    ScrapeInterval = $"{seconds}s",
-                    ScrapeTimeout = $"{seconds - 1}s",
-                    EvaluationInterval = $"{seconds}s",
+                    ["scrape_interval"] = $"{seconds}s",
+                    ["scrape_timeout"] = $"{seconds - 1}s",
+                    ["evaluation_interval"] = $"{seconds}s",
                 },
-                RuleFiles = new[] { MonitoringFiles.Rules },
-                Alerting = Monitors.Any() ? new { Alertmanagers = new[] { Alertmanagers() } } : null,
-                ScrapeConfigs = Jobs.Where(IsScraped).Select(Describe),
+                ["rule_files"] = new JsonArray(MonitoringFiles.Rules),
+                ["alerting"] = Monitors.Any() ? new JsonObject { ["alertmanagers"] = new JsonArray(Alertmanagers()) } : null,
+                ["scrape_configs"] = new JsonArray([.. Jobs.Where(IsScraped).Select(Describe)]),
             }
         );
 
@@ -99,70 +99,75 @@ public sealed record ScrapeConfiguration(string Cluster, IReadOnlyList<ScrapedHo
 
     private IEnumerable<ScrapedHost> HostsOf(Job job) => Hosts.Where(host => host.Components.Contains(job.Component));
 
-    private object Alertmanagers() =>
-        new
+    private JsonObject Alertmanagers() =>
+        new JsonObject
         {
-            Scheme = "https",
-            TlsConfig = MonitorIdentity.ClientTls(),
-            StaticConfigs = new[]
-            {
-                new { Targets = Monitors.Select(host => $"{new IPEndPoint(host.Address, MonitorDaemons.AlertmanagerPort)}") },
-            },
+            ["scheme"] = "https",
+            ["tls_config"] = MonitorIdentity.ClientTls(),
+            ["static_configs"] = new JsonArray(
+                new JsonObject
+                {
+                    ["targets"] = Monitors.Select(host => $"{new IPEndPoint(host.Address, MonitorDaemons.AlertmanagerPort)}").ToJsonArray(),
+                }
+            ),
         };
 
-    private object Describe(Job job) =>
-        new
+    private JsonObject Describe(Job job) =>
+        new JsonObject
         {
-            JobName = job.Name,
-            Scheme = job.Component == Front ? "http" : "https",
-            MetricsPath = job.Path,
-            ScrapeInterval = job.IsUrgent ? null : "30s",
+            ["job_name"] = job.Name,
+            ["scheme"] = job.Component == Front ? "http" : "https",
+            ["metrics_path"] = job.Path,
+            ["scrape_interval"] = job.IsUrgent ? null : "30s",
             // Samples from a clock that is ahead would block all others until that time.
-            HonorTimestamps = false,
+            ["honor_timestamps"] = false,
             // A node that has been taken over must not send the scraper elsewhere, or fill its memory.
-            FollowRedirects = false,
-            BodySizeLimit = "64MB",
-            MetricRelabelConfigs = job is { Port: KubeletPort, Path: not "/metrics/etcd" }
-                ? new[]
-                {
-                    new
+            ["follow_redirects"] = false,
+            ["body_size_limit"] = "64MB",
+            ["metric_relabel_configs"] = job is { Port: KubeletPort, Path: not "/metrics/etcd" }
+                ? new JsonArray(
+                    new JsonObject
                     {
-                        SourceLabels = MetricName,
-                        Regex = NotFromNodes,
-                        Action = "drop",
-                    },
-                }
+                        ["source_labels"] = new JsonArray("__name__"),
+                        ["regex"] = NotFromNodes,
+                        ["action"] = "drop",
+                    }
+                )
                 : null,
-            TlsConfig = job.Component switch
+            ["tls_config"] = job.Component switch
             {
                 Front => null,
                 Alertmanager or EtcdHost => MonitorIdentity.ClientTls(verify: job.Component == Alertmanager),
                 _ => Tls(verify: job.Component == ApiServer),
             },
-            StaticConfigs = HostsOf(job)
-                .Select(host => new
-                {
-                    Targets = new[] { new IPEndPoint(host.Address, job.Component == ApiServer ? host.ApiPort : job.Port).ToString() },
-                    // etcd-mixin counts members "without (instance)", so no other label may tell them apart.
-                    Labels = new
+            ["static_configs"] = new JsonArray([
+                .. HostsOf(job)
+                    .Select(host => new JsonObject
                     {
-                        Cluster,
-                        Job = job.Label,
-                        Instance = host.Name,
-                        Node = job.Component == Kubelet ? host.Name : null,
-                    },
-                }),
+                        ["targets"] = new JsonArray(
+                            new IPEndPoint(host.Address, job.Component == ApiServer ? host.ApiPort : job.Port).ToString()
+                        ),
+                        // etcd-mixin counts members "without (instance)", so no other label may tell them apart.
+                        ["labels"] = new JsonObject
+                        {
+                            ["cluster"] = Cluster,
+                            ["job"] = job.Label,
+                            ["instance"] = host.Name,
+                            ["node"] = job.Component == Kubelet ? host.Name : null,
+                        },
+                    }),
+            ]),
         };
 
     /// <summary>As with kubeadm, only API servers have serving certificates of the cluster's CA.</summary>
-    private static object Tls(bool verify) =>
-        new
+    private static JsonObject Tls(bool verify) =>
+        new JsonObject
         {
-            CertFile = MonitoringFiles.Client + ".crt",
-            KeyFile = MonitoringFiles.Client + ".key",
-            CaFile = MonitoringFiles.Authority,
-            ServerName = verify ? HostBalancer.ServerName : null,
-            InsecureSkipVerify = !verify,
+            ["cert_file"] = MonitoringFiles.Client + ".crt",
+            ["key_file"] = MonitoringFiles.Client + ".key",
+            ["ca_file"] = MonitoringFiles.Authority,
+            ["server_name"] = verify ? HostBalancer.ServerName : null,
+            ["insecure_skip_verify"] = !verify,
         };
 
     private sealed record Job(string Component, int Port, string Path = "/metrics")

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.Waiting;
@@ -59,7 +60,7 @@ internal sealed class BalancerWatch(ComponentContext context)
         using var lines = new StreamReader(await http.GetStreamAsync(new Uri($"http://{status}/watch"), cancel));
         while (await lines.ReadLineAsync(cancel) is { } line)
         {
-            Take(JsonSerializer.Deserialize<Status>(line, JsonSerializerOptions.Web)?.Backends ?? []);
+            Take(JsonCodec.Web.Deserialize<Status>(line)?.Backends ?? []);
             if (_hasWarned)
                 _log.LogInformation("Following the load balancer at {Address}", status);
             _hasWarned = false;
@@ -91,7 +92,7 @@ internal sealed class BalancerWatch(ComponentContext context)
             ];
     }
 
-    private sealed record Status(List<Backend>? Backends);
+    internal sealed record Status(List<Backend>? Backends);
 
-    private sealed record Backend(string? Address, string? State, bool Listed, bool Ejected);
+    internal sealed record Backend(string? Address, string? State, bool Listed, bool Ejected);
 }

@@ -59,5 +59,5 @@ internal sealed class ZoneFile
         return _file.WriteAsync(saved, cancel);
     }
 
-    private sealed record Saved(List<V1Service>? Services, List<V1EndpointSlice>? Slices, string? Settings = null);
+    internal sealed record Saved(List<V1Service>? Services, List<V1EndpointSlice>? Slices, string? Settings = null);
 }

@@ -36,7 +36,7 @@ internal sealed class NodeCondition(string type, ApiClient client, ClusterNodes 
         };
         try
         {
-            var patch = new { status = new { conditions = new[] { wanted } } };
+            var patch = new V1Node { Status = new() { Conditions = [wanted] } };
             await client.Resources<V1Node>().StrategicMergePatchAsync(null, own.Name(), patch, cancel, "status");
             _unwritten = null;
         }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using System.Text.Json.Serialization;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Supervision;
 using Ballast.ComponentBase.Waiting;
@@ -47,7 +48,8 @@ internal sealed class NodeProber
         Change(none => none.Union(saved.Where(finding => finding?.Peer is not null)));
     }
 
-    private enum Fact
+    [JsonConverter(typeof(JsonStringEnumConverter<Fact>))]
+    internal enum Fact
     {
         HasAnswered,
         IsLost,
@@ -196,7 +198,7 @@ internal sealed class NodeProber
         return true;
     }
 
-    private sealed record Peer(string Name, string Address);
+    internal sealed record Peer(string Name, string Address);
 
-    private sealed record Finding(Peer Peer, Fact Fact);
+    internal sealed record Finding(Peer Peer, Fact Fact);
 }

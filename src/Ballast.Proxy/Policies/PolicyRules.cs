@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Net;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.Nodes;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Proxy.Policies;
@@ -144,7 +144,7 @@ internal sealed class PolicyRules(Direction direction, IPFamily ip, PolicyPods p
             select part
         );
         // Rules with the same peers share a set.
-        var set = NftObject.NameFor($"{direction.Name}-peers", $"{ns}/{KubernetesJson.Serialize(peers)}");
+        var set = NftObject.NameFor($"{direction.Name}-peers", $"{ns}/{JsonCodec.Api.Serialize(peers)}");
         var matches = InSet(
             ns,
             $"{ip} {direction.Peer}",

@@ -1,6 +1,6 @@
 using System.Net;
-using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Metrics;
 using Ballast.ComponentBase.Serving;
 using Ballast.ComponentBase.VirtualAddresses;
@@ -41,7 +41,7 @@ internal sealed class StatusEndpoints(
                 // For "ballast status": the API hears of a lost node much later.
                 details["unreachable"] = new JsonArray([.. prober.Unreachable.Where(IsAddress).Select(a => JsonValue.Create(a))]);
                 if (http.Request.Query.ContainsKey("verbose"))
-                    details["virtualAddresses"] = JsonSerializer.SerializeToNode(virtualAddresses(), JsonSerializerOptions.Web);
+                    details["virtualAddresses"] = JsonCodec.Web.SerializeToNode(virtualAddresses());
                 details["stale"] = api.Failure;
                 details["reason"] = settings.BridgeFailure;
                 return AnswerAsync(IsReady, null);

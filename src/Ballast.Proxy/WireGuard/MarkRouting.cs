@@ -50,7 +50,8 @@ internal static class MarkRouting
                 )
             )
                 changes.Add(
-                    $"route replace default dev {device} table {table} proto {PodRoutes.Protocol}{(limit is null ? "" : $" mtu lock {limit}")}"
+                    $"route replace default dev {device} table {table} proto {PodRoutes.Protocol}"
+                        + (limit is null ? "" : $" mtu lock {limit}")
                 );
             // systemd-networkd deletes the rules of other programs when it starts, but not those of the kernel.
             if (!await HasRuleAsync(ip, $"table {table}", tools, cancel))

@@ -4,11 +4,11 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Http;
 using Ballast.Scheduler.Configuration;
 using Ballast.Scheduler.Framework;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Scheduler.Extenders;
@@ -22,7 +22,7 @@ internal sealed class HttpExtender : IDisposable
     private const int MaxAnswerBytes = 64 << 20;
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly JsonSerializerOptions AnyCase = new() { PropertyNameCaseInsensitive = true };
+    private static readonly JsonCodec AnyCase = new(new() { PropertyNameCaseInsensitive = true });
 
     private readonly ExtenderConfiguration _configuration;
     private readonly HashSet<string> _managed;
@@ -74,7 +74,7 @@ internal sealed class HttpExtender : IDisposable
         CancellationToken cancel
     )
     {
-        var result = await SendAsync<ExtenderFilterResult>(_configuration.FilterVerb, ArgsOf(pod, nodes), cancel);
+        var result = await SendAsync<ExtenderArgs, ExtenderFilterResult>(_configuration.FilterVerb, ArgsOf(pod, nodes), cancel);
         if (!string.IsNullOrEmpty(result.Error))
             throw new ExtenderException(result.Error);
         var byName = nodes.ToDictionary(n => n.Name);
@@ -104,7 +104,11 @@ internal sealed class HttpExtender : IDisposable
     public async Task PrioritizeAsync(PodInfo pod, IReadOnlyList<NodeInfo> nodes, long[] scores, CancellationToken cancel)
     {
         const int Scale = 10; // an extender's scores go to 10, ours to 100
-        var priorities = await SendAsync<IReadOnlyList<HostPriority>>(_configuration.PrioritizeVerb, ArgsOf(pod, nodes), cancel);
+        var priorities = await SendAsync<ExtenderArgs, IReadOnlyList<HostPriority>>(
+            _configuration.PrioritizeVerb,
+            ArgsOf(pod, nodes),
+            cancel
+        );
         var byName = priorities.GroupBy(p => p.Host).ToDictionary(p => p.Key, p => p.Sum(h => h.Score));
         for (var i = 0; i < nodes.Count; i++)
             Interlocked.Add(ref scores[i], byName.GetValueOrDefault(nodes[i].Name) * _configuration.Weight * Scale);
@@ -114,7 +118,7 @@ internal sealed class HttpExtender : IDisposable
     public async Task BindAsync(PodInfo pod, string nodeName, CancellationToken cancel)
     {
         var args = new ExtenderBindingArgs(pod.Key.Name, pod.Namespace, pod.Uid, nodeName);
-        var result = await SendAsync<ExtenderBindingResult>(_configuration.BindVerb, args, cancel);
+        var result = await SendAsync<ExtenderBindingArgs, ExtenderBindingResult>(_configuration.BindVerb, args, cancel);
         if (!string.IsNullOrEmpty(result.Error))
             throw new ExtenderException(result.Error);
     }
@@ -137,7 +141,7 @@ internal sealed class HttpExtender : IDisposable
                 )
             )
             : new ExtenderPreemptionArgs(pod.Pod, victims, null);
-        var result = await SendAsync<ExtenderPreemptionResult>(_configuration.PreemptVerb, args, cancel);
+        var result = await SendAsync<ExtenderPreemptionArgs, ExtenderPreemptionResult>(_configuration.PreemptVerb, args, cancel);
         return result.NodeNameToMetaVictims ?? new Dictionary<string, MetaVictims>();
     }
 
@@ -148,16 +152,16 @@ internal sealed class HttpExtender : IDisposable
             ? new(pod.Pod, null, [.. nodes.Select(n => n.Name)])
             : new(pod.Pod, new V1NodeList { Items = [.. nodes.Select(n => n.Node!)] }, null);
 
-    private async Task<T> SendAsync<T>(string verb, object args, CancellationToken cancel)
+    private async Task<T> SendAsync<TArgs, T>(string verb, TArgs args, CancellationToken cancel)
     {
         var url = $"{_configuration.UrlPrefix.TrimEnd('/')}/{verb}";
         try
         {
-            using var content = new StringContent(KubernetesJson.Serialize(args), Encoding.UTF8, "application/json");
+            using var content = new StringContent(JsonCodec.Api.Serialize(args), Encoding.UTF8, "application/json");
             using var response = await _http.PostAsync(new Uri(url), content, cancel);
             if (response.StatusCode != HttpStatusCode.OK)
                 throw new ExtenderException($"failed {verb} with extender at URL {url}, code {(int)response.StatusCode}");
-            return await response.Content.ReadFromJsonAsync<T>(AnyCase, cancel)
+            return await response.Content.ReadFromJsonAsync(AnyCase.TypeInfo<T>(), cancel)
                 ?? throw new ExtenderException($"extender at URL {url} answered with nothing");
         }
         catch (Exception e) when (e is HttpRequestException or IOException or JsonException or NotSupportedException)

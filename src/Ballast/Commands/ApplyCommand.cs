@@ -158,16 +158,7 @@ internal sealed class ApplyCommand
         var done = await new ClusterApply(file, options, console, TimeProvider.System).RunAsync(cancel);
         var kubeconfig = done.Cluster is null ? null : Keep(done.Cluster.Kubeconfig, result.GetValue(_kubeconfig), done.Name);
         if (isJson)
-            Output.WriteJson(
-                new
-                {
-                    done.Name,
-                    options.DryRun,
-                    done.Plan,
-                    Kubeconfig = kubeconfig,
-                    done.Cluster,
-                }
-            );
+            Output.WriteJson(new Applied(done.Name, options.DryRun, done.Plan, kubeconfig, done.Cluster));
         RefuseProblems(done.Plan);
         if (done.Cluster is { } cluster && !isJson)
             ApplyConsole.Summarize(done, cluster, kubeconfig!, file, path);
@@ -231,4 +222,6 @@ internal sealed class ApplyCommand
         });
         return option;
     }
+
+    internal sealed record Applied(string Name, bool DryRun, Plan Plan, string? Kubeconfig, ClusterSummary? Cluster);
 }

@@ -84,7 +84,7 @@ internal static class CommandExtensions
     }
 
     /// <summary>Adds the examples to the help of every command below <paramref name="root"/>, and replaces its own.</summary>
-    public static void ExtendHelp(this RootCommand root, Action<TextWriter> ofRoot)
+    public static void ExtendHelp(this Command root, Action<TextWriter> ofRoot)
     {
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithExamples((SynchronousCommandLineAction)help.Action!, ofRoot);
@@ -115,7 +115,7 @@ internal static class CommandExtensions
 
         public override int Invoke(ParseResult parseResult)
         {
-            if (parseResult.CommandResult.Command is RootCommand)
+            if (parseResult.CommandResult.Parent is null)
             {
                 ofRoot(parseResult.InvocationConfiguration.Output);
                 return 0;

@@ -138,5 +138,5 @@ internal static class ConfigCommand
             Ssh = new(host.Address),
         };
 
-    private sealed record HostRow(string Address, string Name, string Role, string Zone);
+    internal sealed record HostRow(string Address, string Name, string Role, string Zone);
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.HostSets;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Operations;
 using Ballast.Monitoring.Doctor;
 using Spectre.Console;
@@ -49,7 +49,7 @@ internal static class DoctorCommand
                     return file is null
                         ? CisAudit.Show(CisAudit.Here(scope, result), output.IsJson(result))
                         : throw new ClusterException("--cis reads the hosts' processes and files: use -f instead of --kubeconfig", 2);
-                var etcd = JsonSerializer.Deserialize<EtcdHostFacts[]>(result.GetValue(etcdHosts)!)!;
+                var etcd = JsonCodec.Default.Deserialize<EtcdHostFacts[]>(result.GetValue(etcdHosts)!)!;
                 var diagnosis =
                     file is null && HostSetOf(scope, result) is { } hostSet
                         ? await Diagnosis.OfAsync(hostSet, etcd, TimeProvider.System, cancel)

@@ -4,10 +4,10 @@ using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Phases;
-using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Tokens;
 using Ballast.ComponentBase;
 using Ballast.ComponentBase.Flags;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Commands;
 

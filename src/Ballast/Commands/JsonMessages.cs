@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Commands;
 
@@ -19,7 +19,7 @@ internal static class JsonMessages
     public static bool TryWrite(string level, string text, string? code = null, string? hint = null)
     {
         if (_areWanted)
-            Console.Error.WriteLine(JsonSerializer.Serialize(new CommandMessage(level, text, code, hint), JsonSerializerOptions.Web));
+            Console.Error.WriteLine(JsonCodec.Web.Serialize(new CommandMessage(level, text, code, hint)));
         return _areWanted;
     }
 }

@@ -3,6 +3,7 @@ using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Apply;
 using Ballast.Apply.Maintenance;
+using Ballast.Apply.Plans;
 using Ballast.ComponentBase.Flags;
 
 namespace Ballast.Commands;
@@ -80,7 +81,7 @@ internal sealed class MaintenanceCommand
         var apply = new ClusterApply(ClusterFile.Read(path), options, console, TimeProvider.System);
         var plan = await apply.MaintainAsync(maintenance, () => result.GetValue(_yes) || Prompt.Confirm("Go on?"), cancel);
         if (isJson)
-            Output.WriteJson(new { options.DryRun, Plan = plan });
+            Output.WriteJson(new Maintained(options.DryRun, plan));
         ApplyCommand.RefuseProblems(plan);
         if (!isJson && !options.DryRun && plan.Steps.Count > 0)
             Console.WriteLine(
@@ -105,4 +106,6 @@ internal sealed class MaintenanceCommand
         && duration <= TimeSpan.FromHours(24)
             ? duration
             : throw new ClusterException($"{option.Name} {result.GetValue(option)} is not a duration from 1s to 24h: write 90s or 20m", 2);
+
+    internal sealed record Maintained(bool DryRun, Plan Plan);
 }

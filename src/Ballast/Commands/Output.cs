@@ -1,17 +1,16 @@
 using System.CommandLine;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Commands;
 
 /// <summary>Results as a table for people, or as JSON for programs.</summary>
 internal sealed class Output
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        WriteIndented = true,
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
+    private static readonly JsonCodec Json = new(
+        new(JsonSerializerDefaults.Web) { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
+    );
 
     private readonly Option<string> _form = new("-o", "--output")
     {
@@ -27,7 +26,7 @@ internal sealed class Output
 
     public bool IsJson(ParseResult result) => result.GetValue(_form) == "json";
 
-    public static void WriteJson<T>(T value) => Console.WriteLine(JsonSerializer.Serialize(value, Json));
+    public static void WriteJson<T>(T value) => Console.WriteLine(Json.Serialize(value));
 
     /// <summary>Writes the rows in the form that was asked for.</summary>
     public void Write<T>(ParseResult result, IReadOnlyList<T> rows, params (string Column, Func<T, string> Cell)[] columns)

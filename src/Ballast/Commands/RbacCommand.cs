@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.Setup;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiServer.Bootstrap;
 using Ballast.Client;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Commands;
@@ -30,7 +30,7 @@ internal static class RbacCommand
                     var superAdmin = Path.Combine(Path.GetDirectoryName(usual)!, "super-admin.conf");
                     using var api = ClientFactory.Create(File.Exists(superAdmin) ? superAdmin : usual, "ballast");
                     var defaults = DefaultHooks.ClusterRoleBindings.Select(binding =>
-                        KubernetesJson.Deserialize<V1ClusterRoleBinding>(binding.Document.ToJsonString())
+                        JsonCodec.Api.Deserialize<V1ClusterRoleBinding>(binding.Document.ToJsonString())!
                     );
                     var missing = await MissingBindings.FindAsync(api, cancel);
                     var names = await missing.RestoreAsync(api, defaults, result.GetValue(dryRun), cancel);

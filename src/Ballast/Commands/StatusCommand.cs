@@ -1,7 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Encodings.Web;
-using System.Text.Json;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Status;
 using Ballast.Apply.Operations;
@@ -13,12 +11,6 @@ namespace Ballast.Commands;
 /// <summary><c>ballast status</c>.</summary>
 internal static class StatusCommand
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        WriteIndented = true,
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
-
     public static Command Create()
     {
         var command = new Command(
@@ -51,7 +43,7 @@ internal static class StatusCommand
         int Show(ParseResult result, ClusterStatus status)
         {
             if (result.GetValue(output) == "json")
-                Console.WriteLine(JsonSerializer.Serialize(status, Json));
+                Output.WriteJson(status);
             else
                 Print(status);
             return status.Problems.Count == 0 ? 0 : 3;

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Tokens;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Http;
@@ -17,7 +18,7 @@ internal static class TokenCommand
 {
     private const string OfControlPlane = "/etc/kubernetes/admin.conf";
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
+    private static readonly JsonCodec Json = new(new(JsonSerializerDefaults.Web) { WriteIndented = true });
 
     public static Command Create()
     {
@@ -106,7 +107,7 @@ internal static class TokenCommand
         {
             var tokens = await new BootstrapTokenSecrets(client, TimeProvider.System).ListAsync(cancel);
             if (result.GetValue(output) == "json")
-                Console.WriteLine(JsonSerializer.Serialize(tokens, Json));
+                Console.WriteLine(Json.Serialize(tokens));
             else
                 Print(tokens);
         });

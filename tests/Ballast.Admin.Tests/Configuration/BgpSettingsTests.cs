@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using Ballast.Admin.Bird;
 using Ballast.Admin.Configuration;
-using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Upgrades;
 using Ballast.ComponentBase.Configuration;

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Pki;
-using Ballast.Admin.Prerequisites;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Admin.Tests.LoadBalancers;
 

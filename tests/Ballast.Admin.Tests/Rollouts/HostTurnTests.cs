@@ -1,6 +1,7 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Rollouts;
 using Ballast.Client;
+using Ballast.Testing;
 using Ballast.Testing.Api;
 using k8s.Models;
 

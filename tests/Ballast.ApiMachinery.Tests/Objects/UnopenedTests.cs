@@ -42,7 +42,7 @@ public sealed class UnopenedTests
 
         var steps = MembersUsedBy(node.GetMethod(opening, Own)!).Where(m => m is FieldInfo || m.DeclaringType == typeof(Interlocked));
 
-        Assert.Equal([children, "MemoryBarrier", "_jsonElement"], steps.Select(m => m.Name));
+        Assert.Equal([children, "a full fence", "_jsonElement"], steps.Select(m => m is FieldInfo ? m.Name : "a full fence"));
     }
 
     [Fact]

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Ballast.Admin.Configuration;
-using Ballast.Admin.Prerequisites;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Charts;
+using Ballast.ComponentBase.Processes;
 using Ballast.Testing;
 
 namespace Ballast.Apply.Tests.Charts;

@@ -56,6 +56,20 @@ public sealed class UnusableObjectTests : IAsyncDisposable
         await Eventually.TrueAsync(() => Value("mended") == "2" && Value("deleted") is null, "both to be followed");
     }
 
+    /// <summary>The garbage collector must free it from an owner that is deleted without its dependents.</summary>
+    [Fact]
+    public async Task A_metadata_handler_hears_of_its_owners_and_of_its_end()
+    {
+        string? owner = null,
+            gone = null;
+        _informer.AddMetadataHandler(seen => owner = seen.OwnerReferences[0].Uid, last => gone = last.Name);
+        await SendAsync(HttpMethod.Post, Path, """{"metadata":{"name":"bad","ownerReferences":[{"uid":"1"}]},"data":{"v":{}}}""");
+        await StartAsync();
+        Assert.Equal(("1", 0), (owner, _informer.Store.Count));
+        await SendAsync(HttpMethod.Delete, $"{Path}/bad", null);
+        await Eventually.TrueAsync(() => gone == "bad");
+    }
+
     [Fact]
     public async Task It_is_named_in_the_log_once_a_version_however_often_it_is_listed()
     {

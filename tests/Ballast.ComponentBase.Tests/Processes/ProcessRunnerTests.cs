@@ -30,6 +30,21 @@ public sealed class ProcessRunnerTests
     }
 
     [Fact]
+    public async Task A_program_in_the_current_folder_is_not_run_by_its_bare_name()
+    {
+        var name = Path.GetRandomFileName();
+        File.CreateSymbolicLink(name, "/bin/true");
+        try
+        {
+            await Assert.ThrowsAsync<ProcessException>(() => new ProcessSpec(name).RunAsync(Cancel));
+        }
+        finally
+        {
+            File.Delete(name);
+        }
+    }
+
+    [Fact]
     public async Task One_that_hangs_times_out()
     {
         var spec = new ProcessSpec("sleep", "600") { Timeout = TimeSpan.FromMilliseconds(100) };

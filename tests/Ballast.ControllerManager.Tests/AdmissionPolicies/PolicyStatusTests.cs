@@ -1,5 +1,6 @@
 using System.Net;
 using Ballast.ControllerManager.AdmissionPolicies;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.AdmissionPolicies;

@@ -1,4 +1,5 @@
 using Ballast.ControllerManager.CronJobs;
+using Ballast.Testing;
 using k8s.Models;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,5 +1,6 @@
 using Ballast.ControllerManager.Deployments;
 using Ballast.ControllerManager.ReplicaSets;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.Deployments;

@@ -1,4 +1,5 @@
 using Ballast.ControllerManager.EndpointSliceMirroring;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.EndpointSliceMirroring;

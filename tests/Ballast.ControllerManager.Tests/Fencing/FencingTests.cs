@@ -11,6 +11,7 @@ using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.PodGarbageCollection;
 using Ballast.ControllerManager.TaintEviction;
 using Ballast.ControllerManager.Tests.Nodes;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.Fencing;

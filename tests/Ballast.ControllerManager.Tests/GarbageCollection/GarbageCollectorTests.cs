@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using Ballast.Client;
 using Ballast.ControllerManager.GarbageCollection;
 using Ballast.ControllerManager.Ownership;
+using Ballast.Testing;
 using k8s;
 using k8s.Models;
 
@@ -245,6 +247,43 @@ public sealed class GarbageCollectorTests : IAsyncDisposable
         await Maps.DeleteAsync("default", "a", new() { PropagationPolicy = policy }, Cluster.Cancel);
         await _cluster.RunAsync(c => new GarbageCollector(c));
         await MapsAreAsync();
+    }
+
+    [Fact]
+    public async Task Pods_and_the_leases_of_nodes_are_collected_without_a_second_watch()
+    {
+        var watches = new ConcurrentQueue<string>();
+        _cluster.Server.Intercept = (request, _) =>
+        {
+            if (request.RequestUri!.Query.Contains("watch=true", StringComparison.Ordinal))
+                watches.Enqueue(Uri.UnescapeDataString($"{request.RequestUri.PathAndQuery} {request.Headers.Accept}"));
+            return Task.FromResult<HttpResponseMessage?>(null);
+        };
+        var owner = await Sets.CreateAsync(Make.ReplicaSet("owner", 0), Cluster.Cancel);
+        var node = await _cluster.Client.Resources<V1Node>().CreateAsync(new() { Metadata = new() { Name = "n" } }, Cluster.Cancel);
+        var (pods, leases) = (_cluster.Client.Resources<V1Pod>(), _cluster.Client.Resources<V1Lease>());
+        V1ObjectMeta In(string ns) =>
+            new()
+            {
+                Name = "child",
+                NamespaceProperty = ns,
+                OwnerReferences = [node.NewControllerReference()],
+            };
+        await pods.CreateAsync(new() { Metadata = In("default"), Spec = owner.Spec.Template.Spec }, Cluster.Cancel);
+        foreach (var ns in new[] { "default", "kube-node-lease" })
+            await leases.CreateAsync(new() { Metadata = In(ns) }, Cluster.Cancel);
+        await _cluster.RunAsync(c => new GarbageCollector(c));
+
+        await _cluster.Client.Resources<V1Node>().DeleteAsync(null, "n", null, Cluster.Cancel);
+
+        await _cluster.UntilAsync(
+            async () =>
+                await _cluster.ListAsync<V1Pod>() is []
+                && (await leases.ListAsync(new(FieldSelector: "metadata.name=child"), Cluster.Cancel)).Items is [],
+            "all three to go"
+        );
+        Assert.Contains(watches, watch => watch.Contains("PartialObjectMetadata", StringComparison.Ordinal));
+        Assert.All(watches, watch => Assert.DoesNotMatch(@"/(pods|leases)\?(?!.*!=kube-node-lease).*PartialObjectMetadata", watch));
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();

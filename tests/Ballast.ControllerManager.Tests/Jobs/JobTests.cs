@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Ballast.ControllerManager.Jobs;
+using Ballast.Testing;
 using k8s.Models;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,5 +1,6 @@
 using Ballast.Client;
 using Ballast.ControllerManager.LoadBalancers;
+using Ballast.Testing;
 using k8s;
 using k8s.Models;
 

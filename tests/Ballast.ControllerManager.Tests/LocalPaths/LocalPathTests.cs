@@ -2,6 +2,7 @@ using Ballast.Client;
 using Ballast.Client.Volumes;
 using Ballast.ControllerManager.LocalPaths;
 using Ballast.ControllerManager.VolumeBinding;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.LocalPaths;

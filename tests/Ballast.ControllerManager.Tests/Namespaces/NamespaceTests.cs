@@ -1,6 +1,7 @@
 using Ballast.ControllerManager.Namespaces;
 using Ballast.ControllerManager.RootCertificates;
 using Ballast.ControllerManager.ServiceAccounts;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.Namespaces;

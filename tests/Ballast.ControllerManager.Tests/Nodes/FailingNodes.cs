@@ -1,4 +1,5 @@
 using Ballast.ControllerManager.Nodes;
+using Ballast.Testing;
 using k8s.Models;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,6 +1,7 @@
 using Ballast.Client.Events;
 using Ballast.ControllerManager.Nodes;
 using Ballast.ControllerManager.TaintEviction;
+using Ballast.Testing;
 using k8s.Models;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

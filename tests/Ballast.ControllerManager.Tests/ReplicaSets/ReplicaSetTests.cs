@@ -1,6 +1,7 @@
 using Ballast.ApiMachinery.Selectors;
 using Ballast.ControllerManager.Ownership;
 using Ballast.ControllerManager.ReplicaSets;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.ReplicaSets;

@@ -1,4 +1,5 @@
 using Ballast.ControllerManager.ReplicationControllers;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.ReplicationControllers;

@@ -1,4 +1,5 @@
 using Ballast.ControllerManager.ResourceClaims;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.ResourceClaims;

@@ -1,6 +1,7 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.ResourceQuotas;
 using Ballast.ControllerManager.ResourceQuotas;
+using Ballast.Testing;
 using k8s.Models;
 using Microsoft.Extensions.Time.Testing;
 

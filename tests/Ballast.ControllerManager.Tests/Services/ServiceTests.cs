@@ -1,6 +1,7 @@
 using Ballast.ControllerManager.Endpoints;
 using Ballast.ControllerManager.EndpointSlices;
 using Ballast.ControllerManager.ReplicaSets;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.Services;

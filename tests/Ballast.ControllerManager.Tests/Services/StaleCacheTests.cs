@@ -1,6 +1,7 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.ControllerManager.Endpoints;
 using Ballast.ControllerManager.EndpointSlices;
+using Ballast.Testing;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Time.Testing;

@@ -1,6 +1,7 @@
 using Ballast.ControllerManager.ClaimProtection;
 using Ballast.ControllerManager.GarbageCollection;
 using Ballast.ControllerManager.StatefulSets;
+using Ballast.Testing;
 using k8s.Models;
 using Microsoft.Extensions.Time.Testing;
 

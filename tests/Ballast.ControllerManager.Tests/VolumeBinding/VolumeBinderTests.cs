@@ -1,5 +1,6 @@
 using Ballast.Client;
 using Ballast.ControllerManager.VolumeBinding;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.VolumeBinding;

@@ -1,4 +1,5 @@
 using Ballast.ControllerManager.VolumeProtection;
+using Ballast.Testing;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Tests.VolumeProtection;

@@ -1,4 +1,4 @@
-using Ballast.Admin.Prerequisites;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Integration.Tests.Clusters;
 

@@ -250,9 +250,10 @@ public sealed class TestCluster : IAsyncDisposable
 
     private static string FindProgram()
     {
+        var link = System.Environment.GetEnvironmentVariable("BALLAST_PACKAGE") is { Length: > 0 } ? "package" : "ballast";
         for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
         {
-            var program = Path.Combine(folder.FullName, "out/ballast/ballast");
+            var program = Path.Combine(folder.FullName, $"out/{link}/ballast");
             if (File.Exists(program))
                 return new FileInfo(program) is var file && Directory.ResolveLinkTarget(Path.GetDirectoryName(program)!, true) is { } build
                     ? Path.Combine(build.FullName, file.Name)

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Ballast.Admin.Prerequisites;
+using Ballast.ComponentBase.Processes;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Releases;

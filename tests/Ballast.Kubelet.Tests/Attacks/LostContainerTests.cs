@@ -1,4 +1,5 @@
 using Ballast.Kubelet.Tests.Cri;
+using Ballast.Testing;
 
 namespace Ballast.Kubelet.Tests.Attacks;
 

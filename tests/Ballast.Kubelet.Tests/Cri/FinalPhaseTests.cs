@@ -1,3 +1,5 @@
+using Ballast.Testing;
+
 namespace Ballast.Kubelet.Tests.Cri;
 
 /// <summary>A pod that shows as ended is replaced, so nothing of it may run.</summary>

@@ -1,4 +1,5 @@
 using Ballast.Admin.Prerequisites;
+using Ballast.ComponentBase.Processes;
 using Ballast.Testing;
 using PuppeteerSharp;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Pki;
@@ -156,7 +157,7 @@ public sealed class MonitoringFilesTests : IDisposable
             PromqlExprTest = new[] { Firing(0, 0), Firing(firesAt, 1), Firing(endedAt, 0) },
         };
         var file = new { RuleFiles = new[] { MonitoringFiles.Rules }, Tests = new[] { test } };
-        await File.WriteAllTextAsync(PathOf("test.yml"), PrometheusYaml.Write(file), Cancel);
+        await File.WriteAllTextAsync(PathOf("test.yml"), JsonSerializer.Serialize(file, SnakeCase), Cancel);
         await PromtoolAsync("test", "rules", "test.yml");
 
         object Firing(int minute, int value) =>
@@ -167,6 +168,8 @@ public sealed class MonitoringFilesTests : IDisposable
                 ExpSamples = new[] { new { Labels = "{}", value } },
             };
     }
+
+    private static JsonSerializerOptions SnakeCase { get; } = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
     private string PathOf(string name) => Path.Combine(_folder.Path, name);
 

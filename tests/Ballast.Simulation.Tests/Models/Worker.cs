@@ -123,7 +123,7 @@ internal sealed class Worker : IWatchdog
             try
             {
                 if (node.Current is { } own && own.Status.Conditions.First(condition => condition.Type == "Ready").Status != "True")
-                    await node.PatchAsync(new { status = ReadyStatusOf(Host) }, CancellationToken.None, "status");
+                    await node.PatchAsync(new V1Node { Status = ReadyStatusOf(Host) }, CancellationToken.None, "status");
                 await pods.DeleteFailedAsync();
             }
             catch (Exception failure) when (failure is HttpRequestException or HttpOperationException)

@@ -6,8 +6,8 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Linux;
-using k8s;
 
 namespace Ballast.Admin.Certificates.Rotation;
 
@@ -134,6 +134,6 @@ internal sealed class HostRotation(HostPaths paths, NewAuthorities next, CaRotat
         {
             ["kubectl.kubernetes.io/restartedAt"] = at,
         };
-        return KubernetesYaml.Serialize(pod);
+        return ApiYaml.Serialize(pod);
     }
 }

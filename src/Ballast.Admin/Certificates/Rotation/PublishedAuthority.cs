@@ -34,7 +34,7 @@ internal static class PublishedAuthority
                     maps.MergePatchAsync(
                         ClusterInfo.Namespace,
                         ClusterInfo.Name,
-                        new { data = new Dictionary<string, string> { [ClusterInfo.ContentKey] = wanted.Render() } },
+                        new V1ConfigMap { Data = new Dictionary<string, string> { [ClusterInfo.ContentKey] = wanted.Render() } },
                         cancel
                     ),
                 cancel

@@ -1,4 +1,3 @@
-using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.PodEncryption;
 using Ballast.ComponentBase.Processes;
 

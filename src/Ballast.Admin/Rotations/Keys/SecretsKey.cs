@@ -6,9 +6,9 @@ using Ballast.Admin.HostSets;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Rollouts;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Etcd;
-using k8s;
 
 namespace Ballast.Admin.Rotations.Keys;
 
@@ -85,7 +85,7 @@ internal sealed class SecretsKey(IHostSet hostSet, ApiClient api, AwaitKeyBackup
         var etcd = command.FindIndex(word => word.StartsWith("--etcd-", StringComparison.Ordinal));
         command.InsertRange(etcd < 0 ? command.Count : etcd, EncryptionKeys.FlagsOn(host));
         pod.Spec.Containers[0].Command = command;
-        return KubernetesYaml.Serialize(pod);
+        return ApiYaml.Serialize(pod);
     }
 
     private static bool Reloads(HostPaths host) =>

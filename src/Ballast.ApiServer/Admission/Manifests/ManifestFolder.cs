@@ -1,7 +1,7 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiMachinery.Yaml;
 using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Groups.AdmissionRegistration;
@@ -26,7 +26,7 @@ internal sealed class ManifestFolder(string path, IReadOnlyList<ResourceDefiniti
         try
         {
             var files = Directory.GetFiles(path).Where(file => Extensions.Contains(Path.GetExtension(file).ToLowerInvariant()));
-            return JsonSerializer.Serialize(files.Order(StringComparer.Ordinal).ToDictionary(file => file, ConfigurationFile.ReadText));
+            return JsonCodec.Default.Serialize(files.Order(StringComparer.Ordinal).ToDictionary(file => file, ConfigurationFile.ReadText));
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -39,7 +39,7 @@ internal sealed class ManifestFolder(string path, IReadOnlyList<ResourceDefiniti
     public IReadOnlyList<JsonObject> Parse(string text)
     {
         List<JsonObject> all = [];
-        foreach (var (file, content) in JsonSerializer.Deserialize<Dictionary<string, string>>(text)!)
+        foreach (var (file, content) in JsonCodec.Default.Deserialize<Dictionary<string, string>>(text)!)
         {
             try
             {

@@ -104,9 +104,9 @@ internal sealed class ImagePolicyWebhook : IValidatingAdmission
         policy["retryBackoff"].InRange(-1, 300_000);
     }
 
-    private sealed record Document(Settings ImagePolicy);
+    internal sealed record Document(Settings ImagePolicy);
 
-    private sealed record Settings(string KubeConfigFile, int AllowTTL, int DenyTTL, int RetryBackoff, bool DefaultAllow);
+    internal sealed record Settings(string KubeConfigFile, int AllowTTL, int DenyTTL, int RetryBackoff, bool DefaultAllow);
 
     private sealed record Verdict(bool Allowed, string Reason, IReadOnlyList<(string, string)> AuditAnnotations);
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiServer.Configuration;
 using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Registry;
@@ -54,7 +55,7 @@ internal sealed class PodTolerationRestriction(PodTolerationRestriction.Settings
             return null;
         try
         {
-            return text.Length == 0 ? [] : [.. (JsonSerializer.Deserialize<JsonObject[]>(text) ?? []).Select(Toleration.Read)];
+            return text.Length == 0 ? [] : [.. (JsonCodec.Default.Deserialize<JsonObject[]>(text) ?? []).Select(Toleration.Read)];
         }
         catch (JsonException)
         {

@@ -80,7 +80,7 @@ internal sealed class ConfiguredWebhooks
     public Task RunAsync(TimeProvider time, ILogger log, CancellationToken cancel) =>
         Supervisor.RunAsync([stop => _stored.RunAsync(_catalog, time, log, stop), _manifests.RunAsync], cancel);
 
-    private sealed record Settings : ManifestSettings
+    internal sealed record Settings : ManifestSettings
     {
         public string KubeConfigFile { get; init; } = "";
     }

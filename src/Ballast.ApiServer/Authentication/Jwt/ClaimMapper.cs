@@ -1,5 +1,7 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Cel;
 
 namespace Ballast.ApiServer.Authentication.Jwt;
@@ -39,13 +41,13 @@ internal sealed class ClaimMapper(JwtConfiguration configuration)
         if (_userRules.Length > 0)
             Check(
                 _userRules,
-                JsonSerializer.SerializeToElement(
-                    new
+                JsonCodec.Default.SerializeToElement(
+                    new JsonObject
                     {
-                        username,
-                        uid,
-                        groups,
-                        extra,
+                        ["username"] = username,
+                        ["uid"] = uid,
+                        ["groups"] = groups.ToJsonArray(),
+                        ["extra"] = JsonCodec.Default.SerializeToNode(extra),
                     }
                 )
             );

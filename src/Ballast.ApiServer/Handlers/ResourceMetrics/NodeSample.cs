@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Flags;
 
 namespace Ballast.ApiServer.Handlers.ResourceMetrics;
@@ -13,7 +14,7 @@ internal sealed record NodeSample(Counters? Node, ILookup<string, Counters> Cont
     /// <exception cref="JsonException">It is not a summary.</exception>
     public static NodeSample Parse(ReadOnlySpan<byte> json)
     {
-        var summary = JsonSerializer.Deserialize<Summary>(json, JsonSerializerOptions.Web);
+        var summary = JsonCodec.Web.Deserialize<Summary>(json);
         var containers =
             from pod in summary?.Pods ?? []
             from container in pod?.Containers?.OfType<Counters>() ?? []

@@ -1,5 +1,3 @@
-using System.Reflection;
-
 namespace Ballast.Kubelet.Runtimes.Processes;
 
 /// <summary>Turns a container's command into a program of this machine.</summary>
@@ -35,7 +33,7 @@ internal static class CommandLine
     {
         var executable = Environment.ProcessPath ?? throw new RuntimeException("the path of this executable is not known");
         // Started as `dotnet Ballast.dll`, the executable is the host and the program its first argument.
-        return Path.GetFileNameWithoutExtension(executable) == "dotnet" && Assembly.GetEntryAssembly()?.Location is { Length: > 0 } program
+        return Path.GetFileNameWithoutExtension(executable) == "dotnet" && Environment.GetCommandLineArgs() is [var program, ..]
             ? (executable, [program, .. arguments])
             : (executable, arguments);
     }

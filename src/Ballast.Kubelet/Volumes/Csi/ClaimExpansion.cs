@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Grpc.Core;
 using k8s.Models;
 
@@ -13,21 +12,21 @@ internal static class ClaimExpansion
     public static bool IsPending(V1PersistentVolumeClaim claim) => claim.Status.Conditions?.Any(c => c.Type == Pending) == true;
 
     /// <returns>Null if the claim does not wait for this node.</returns>
-    public static object? Finished(V1PersistentVolumeClaim claim, ResourceQuantity size) =>
+    public static V1PersistentVolumeClaim? Finished(V1PersistentVolumeClaim claim, ResourceQuantity size) =>
         !IsPending(claim)
             ? null
             : Patch(
                 claim,
-                new
+                new()
                 {
-                    capacity = new { storage = size },
-                    conditions = claim.Status.Conditions.Where(c => c.Type is not (Pending or "Resizing" or Error)),
-                    allocatedResourceStatuses = new JsonObject { ["storage"] = null },
+                    Capacity = new Dictionary<string, ResourceQuantity> { ["storage"] = size },
+                    Conditions = claim.Status.Conditions.Where(c => c.Type is not (Pending or "Resizing" or Error)).ToList(),
+                    AllocatedResourceStatuses = new Dictionary<string, string?> { ["storage"] = null },
                 }
             );
 
     /// <returns>Null if the claim says so already, or the driver may still be at work.</returns>
-    public static object? Failed(V1PersistentVolumeClaim claim, Exception failure, DateTime now)
+    public static V1PersistentVolumeClaim? Failed(V1PersistentVolumeClaim claim, Exception failure, DateTime now)
     {
         if (!IsPending(claim) || failure.InnerException is not RpcException { StatusCode: var code } || !IsFinal(code))
             return null;
@@ -43,10 +42,17 @@ internal static class ClaimExpansion
         var becomesInfeasible =
             code is StatusCode.InvalidArgument or StatusCode.OutOfRange or StatusCode.NotFound
             && claim.Status.AllocatedResourceStatuses?.Any(s => s is ("storage", "NodeResizePending" or "NodeResizeInProgress")) == true;
-        var conditions = claim.Status.Conditions.Where(c => c.Type != Error).Append(error);
+        var conditions = claim.Status.Conditions.Where(c => c.Type != Error).Append(error).ToList();
         if (becomesInfeasible)
-            return Patch(claim, new { conditions, allocatedResourceStatuses = new { storage = "NodeResizeInfeasible" } });
-        return known?.Message == error.Message ? null : Patch(claim, new { conditions });
+            return Patch(
+                claim,
+                new()
+                {
+                    Conditions = conditions,
+                    AllocatedResourceStatuses = new Dictionary<string, string> { ["storage"] = "NodeResizeInfeasible" },
+                }
+            );
+        return known?.Message == error.Message ? null : Patch(claim, new() { Conditions = conditions });
     }
 
     private static bool IsFinal(StatusCode code) =>
@@ -59,6 +65,10 @@ internal static class ClaimExpansion
                 or StatusCode.Unavailable
             );
 
-    private static object Patch(V1PersistentVolumeClaim claim, object status) =>
-        new { metadata = new { resourceVersion = claim.ResourceVersion() }, status };
+    private static V1PersistentVolumeClaim Patch(V1PersistentVolumeClaim claim, V1PersistentVolumeClaimStatus status) =>
+        new()
+        {
+            Metadata = new() { ResourceVersion = claim.ResourceVersion() },
+            Status = status,
+        };
 }

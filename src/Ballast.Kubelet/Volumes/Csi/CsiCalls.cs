@@ -1,6 +1,6 @@
 using System.Text;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Kubelet.Runtimes;
-using k8s;
 using k8s.Models;
 using Wire = global::Csi.V1;
 
@@ -75,7 +75,7 @@ internal sealed class CsiCalls(CsiVolume volume, CsiDriver driver, string stagin
                 new() { Audience = wanted.Audience, ExpirationSeconds = wanted.ExpirationSeconds },
                 cancel
             );
-        return KubernetesJson.Serialize(tokens);
+        return JsonCodec.Api.Serialize(tokens);
     }
 
     private async Task<Dictionary<string, string>> SecretAsync(V1SecretReference? reference, CancellationToken cancel)

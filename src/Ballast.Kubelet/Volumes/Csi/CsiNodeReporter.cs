@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using k8s.Models;
 
@@ -15,7 +15,7 @@ internal sealed class CsiNodeReporter(ApiClient api, OwnNode own, CsiDrivers dri
             return;
         var inUse = records.All.Where(r => r.Attachable).Select(r => r.UniqueName).ToHashSet();
         if (!inUse.SetEquals(node.Status?.VolumesInUse ?? []))
-            await own.PatchAsync(new { status = new { volumesInUse = inUse } }, cancel, "status");
+            await own.PatchAsync(new V1Node { Status = new() { VolumesInUse = [.. inUse] } }, cancel, "status");
         if (drivers.All is not { } all || _reported == (node.Uid(), all))
             return;
         await LabelNodeAsync(node, all, cancel);
@@ -31,9 +31,15 @@ internal sealed class CsiNodeReporter(ApiClient api, OwnNode own, CsiDrivers dri
         var labels = all.SelectMany(d => d.Info.AccessibleTopology?.Segments ?? []).DistinctBy(s => s.Key).ToDictionary();
         var annotations = new Dictionary<string, string>
         {
-            [NodeIds] = JsonSerializer.Serialize(all.ToDictionary(d => d.Name, d => d.Info.NodeId)),
+            [NodeIds] = JsonCodec.Default.Serialize(all.ToDictionary(d => d.Name, d => d.Info.NodeId)),
         };
-        await own.PatchAsync(new { metadata = new { labels, annotations } }, cancel);
+        await own.PatchAsync(
+            new V1Node
+            {
+                Metadata = new() { Labels = labels, Annotations = annotations },
+            },
+            cancel
+        );
     }
 
     private async Task WriteCsiNodeAsync(V1Node node, List<V1CSINodeDriver> entries, CancellationToken cancel)

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Kubelet.Volumes.Csi;
 
@@ -25,7 +25,7 @@ internal sealed class CsiRecords(PodFolders folders, ILogger logger)
     private readonly ConcurrentDictionary<string, CsiRecord> _records = new(
         from uid in folders.Uids
         from folder in folders.Volumes(uid, PodFolders.Csi)
-        let record = CheckpointFile.Read(FileIn(folder), (CsiRecord file) => file, logger, JsonSerializerOptions.Web)
+        let record = CheckpointFile.Read(FileIn(folder), (CsiRecord file) => file, logger, JsonCodec.Web)
         where record is not null
         select KeyValuePair.Create(folder, record)
     );
@@ -40,7 +40,7 @@ internal sealed class CsiRecords(PodFolders folders, ILogger logger)
     {
         if (Find(folder) == record)
             return;
-        CheckpointFile.Write(FileIn(folder), record, JsonSerializerOptions.Web);
+        CheckpointFile.Write(FileIn(folder), record, JsonCodec.Web);
         _records[folder] = record;
         Changed?.Invoke();
     }

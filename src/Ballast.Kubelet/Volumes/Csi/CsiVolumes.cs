@@ -160,7 +160,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         Emit(EventType.Normal, "FileSystemResizeSuccessful", $"succeeded for volume \"{claim.Spec.VolumeName}\" {node.Name}");
         return true;
 
-        async Task<bool> TryReportAsync(object? patch)
+        async Task<bool> TryReportAsync(V1PersistentVolumeClaim? patch)
         {
             try
             {

@@ -128,7 +128,10 @@ internal sealed class PodCertificate(PodEnvironment environment)
             () => api.Resources<V1PodCertificateRequest>().CreateAsync(request, cancel),
             () =>
                 api.Resources<V1beta1PodCertificateRequest>()
-                    .CreateAsync(BetaFallback.Convert<V1beta1PodCertificateRequest>(request with { ApiVersion = null }), cancel)
+                    .CreateAsync(
+                        BetaFallback.Convert<V1PodCertificateRequest, V1beta1PodCertificateRequest>(request with { ApiVersion = null }),
+                        cancel
+                    )
         );
         return (made.Name(), key.Pem, environment.Time.GetTimestamp());
     }

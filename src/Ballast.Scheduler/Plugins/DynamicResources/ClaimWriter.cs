@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.Client;
 using Ballast.Client.Informers;
 using Ballast.Scheduler.Framework;
@@ -86,15 +87,12 @@ internal sealed class ClaimWriter(
         api.StrategicMergePatchAsync(
             claim.Metadata.NamespaceProperty,
             claim.Metadata.Name,
-            new Dictionary<string, object?>
+            new JsonObject
             {
-                ["metadata"] = new Dictionary<string, object?> { ["uid"] = claim.Metadata.Uid },
-                ["status"] = new Dictionary<string, object?>
+                ["metadata"] = new JsonObject { ["uid"] = claim.Metadata.Uid },
+                ["status"] = new JsonObject
                 {
-                    ["reservedFor"] = new[]
-                    {
-                        new Dictionary<string, object?> { ["$patch"] = "delete", ["uid"] = pod.Uid },
-                    },
+                    ["reservedFor"] = new JsonArray(new JsonObject { ["$patch"] = "delete", ["uid"] = pod.Uid }),
                 },
             },
             cancel,

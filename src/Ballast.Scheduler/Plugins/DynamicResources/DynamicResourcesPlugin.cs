@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.Client.Events;
 using Ballast.Client.Informers;
@@ -253,8 +255,18 @@ internal sealed class DynamicResourcesPlugin
     /// <summary>Tells the kubelet which claim holds the pod's extended resources; null clears an earlier attempt's value.</summary>
     private Task<V1Pod> ReportAsync(PodInfo pod, V1PodExtendedResourceClaimStatus? extended, CancellationToken cancel)
     {
-        var status = new Dictionary<string, object?> { ["extendedResourceClaimStatus"] = extended };
-        return _pods.MergePatchAsync(pod.Namespace, pod.Key.Name, new { metadata = new { uid = pod.Uid }, status }, cancel, "status");
+        var status = new JsonObject { ["extendedResourceClaimStatus"] = JsonCodec.Api.SerializeToNode(extended) };
+        return _pods.MergePatchAsync(
+            pod.Namespace,
+            pod.Key.Name,
+            new JsonObject
+            {
+                ["metadata"] = new JsonObject { ["uid"] = pod.Uid },
+                ["status"] = status,
+            },
+            cancel,
+            "status"
+        );
     }
 
     /// <summary>The pod's claims, and one for the extended resources that a node does not get from a device plugin.</summary>

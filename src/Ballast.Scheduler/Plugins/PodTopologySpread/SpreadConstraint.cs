@@ -1,7 +1,7 @@
 using Ballast.ApiMachinery.Selectors;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Scheduler.Cache;
 using Ballast.Scheduler.Framework;
-using k8s;
 using k8s.Models;
 
 namespace Ballast.Scheduler.Plugins.PodTopologySpread;
@@ -50,7 +50,7 @@ internal sealed class SpreadConstraint
         // What determines which nodes are included. It can be as large as the pod, so all constraints share it.
         var (spec, labels) = (owner.Pod.Spec, string.Join(',', required));
         var nodes = Digest.Of(NodesOf(spec));
-        var tolerations = Digest.Of(Array.Exists(constraints, c => c.HonorsTaints) ? KubernetesJson.Serialize(spec.Tolerations ?? []) : "");
+        var tolerations = Digest.Of(Array.Exists(constraints, c => c.HonorsTaints) ? JsonCodec.Api.Serialize(spec.Tolerations ?? []) : "");
         return Array.ConvertAll(constraints, c =>
             snapshot.CountByDomain(
                 c.TopologyKey,
@@ -99,7 +99,7 @@ internal sealed class SpreadConstraint
         string.Join(',', (spec.NodeSelector ?? new Dictionary<string, string>()).Select(l => $"{l.Key}={l.Value}"))
         + (
             spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is { } required
-                ? KubernetesJson.Serialize(required)
+                ? JsonCodec.Api.Serialize(required)
                 : ""
         );
 

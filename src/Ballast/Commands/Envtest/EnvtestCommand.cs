@@ -1,6 +1,7 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Ballast.Admin;
-using Ballast.Admin.Prerequisites;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Commands.Envtest;
 
@@ -38,12 +39,12 @@ internal static class EnvtestCommand
                 var path = assets.WriteBelow(result.GetValue(directory) is { Length: > 0 } given ? given : DefaultDirectory());
                 if (output.IsJson(result))
                     Output.WriteJson(
-                        new
+                        new JsonObject
                         {
-                            Path = path,
-                            assets.Etcd,
-                            assets.Kubectl,
-                            assets.Controllers,
+                            ["path"] = path,
+                            ["etcd"] = assets.Etcd,
+                            ["kubectl"] = assets.Kubectl,
+                            ["controllers"] = assets.Controllers,
                         }
                     );
                 else

@@ -18,11 +18,10 @@ internal static class AlarmCommand
             output.Write(
                 result,
                 [
-                    .. (await new EtcdUpkeep(etcd, TimeProvider.System).AlarmsAsync(cancel)).Select(a => new
-                    {
-                        Member = a.Member.Called,
-                        a.Alarm,
-                    }),
+                    .. (await new EtcdUpkeep(etcd, TimeProvider.System).AlarmsAsync(cancel)).Select(a => new AlarmRow(
+                        a.Member.Called,
+                        a.Alarm
+                    )),
                 ],
                 ("MEMBER", a => a.Member),
                 ("ALARM", a => a.Alarm)
@@ -40,4 +39,6 @@ internal static class AlarmCommand
             Console.WriteLine("All alarms are cleared.");
         });
     }
+
+    internal sealed record AlarmRow(string Member, string Alarm);
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.HostSets;
+using Ballast.ApiMachinery.Serialization;
 
 namespace Ballast.Commands.Etcd;
 
@@ -22,7 +23,7 @@ internal sealed class ApiServersOption
         try
         {
             if (hosts is ExternalEtcdHost external && result.GetValue(_option) is { } json)
-                external.Needs = JsonSerializer.Deserialize<ApiServerNeeds>(json);
+                external.Needs = JsonCodec.Default.Deserialize<ApiServerNeeds>(json);
             return hosts;
         }
         catch (JsonException wrong)

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
 using Ballast.Admin;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Operations;
 using Ballast.Backups.Restore;
 
@@ -17,11 +17,7 @@ internal sealed class RestoreConfirmation
     public bool Given(ParseResult result, RestorePlan plan)
     {
         if (!result.GetValue(_yes))
-            JsonMessages.TryWrite(
-                CommandMessage.Result,
-                JsonSerializer.Serialize(plan, JsonSerializerOptions.Web),
-                MessageCodes.RestorePlan
-            );
+            JsonMessages.TryWrite(CommandMessage.Result, JsonCodec.Web.Serialize(plan), MessageCodes.RestorePlan);
         return Given(result, plan.Lines());
     }
 

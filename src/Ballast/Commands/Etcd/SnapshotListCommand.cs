@@ -48,7 +48,7 @@ internal static class SnapshotListCommand
     /// <param name="Reason">What was compared, or what was wrong.</param>
     /// <param name="ProvenAt">When it was restored.</param>
     /// <param name="Cluster">The UID of the namespace kube-system that its cluster was made with.</param>
-    private sealed record Row(
+    internal sealed record Row(
         string Name,
         DateTimeOffset Time,
         long Revision,

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Ballast.Admin.Prerequisites;
+using Ballast.ComponentBase.Processes;
 using Ballast.Integration.Tests.Applications;
 using Ballast.Integration.Tests.Charts;
 using Ballast.Integration.Tests.Clusters;

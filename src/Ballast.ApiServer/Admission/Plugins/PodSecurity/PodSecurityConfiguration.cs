@@ -54,7 +54,7 @@ internal sealed record PodSecurityConfiguration(PodSecurityPolicy Defaults, PodS
         public IReadOnlyList<string> RuntimeClasses { get; init; } = [];
     }
 
-    private sealed record Document
+    internal sealed record Document
     {
         public Dictionary<string, string> Defaults { get; init; } = [];
         public ExemptionLists Exemptions { get; init; } = new();

@@ -1,8 +1,8 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.ResourceQuotas;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiServer.Groups.Core;
 using k8s.Models;
 
@@ -15,7 +15,7 @@ internal sealed class ChargedQuota(JsonObject document)
 
     public string Name => document.Name;
 
-    public Scopes Scopes { get; } = Scopes.Of(document["spec"].Deserialize<V1ResourceQuotaSpec>() ?? new V1ResourceQuotaSpec());
+    public Scopes Scopes { get; } = Scopes.Of(document["spec"].ToModel<V1ResourceQuotaSpec>() ?? new V1ResourceQuotaSpec());
 
     /// <summary>The hard limits that the controller has observed and counted.</summary>
     public IReadOnlyDictionary<string, Quantity> Hard { get; } = ResourceAmounts.Read(document.ObjectAt("status")["hard"] as JsonObject);

@@ -1,8 +1,8 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.ResourceQuotas;
+using Ballast.ApiMachinery.Serialization;
 using k8s.Models;
 
 namespace Ballast.ApiServer.Admission.Plugins.ResourceQuota;
@@ -29,7 +29,7 @@ internal sealed record ObjectUsage(Func<string, bool> Tracks, IReadOnlyDictionar
     {
         if (resource == new GroupResource("", "pods"))
         {
-            var pod = document.Deserialize<V1Pod>()!;
+            var pod = document.ToModel<V1Pod>()!;
             return new(PodUsage.Tracks, PodUsage.Of(pod, now), scopes => scopes.Has(pod))
             {
                 Missing = names => RequiredResources.Missing(pod.Spec, names),
@@ -37,13 +37,13 @@ internal sealed record ObjectUsage(Func<string, bool> Tracks, IReadOnlyDictionar
         }
         if (resource == new GroupResource("", "persistentvolumeclaims"))
         {
-            var claim = document.Deserialize<V1PersistentVolumeClaim>()!;
+            var claim = document.ToModel<V1PersistentVolumeClaim>()!;
             return new(ClaimUsage.Tracks, ClaimUsage.Of(claim), scopes => scopes.Has(claim));
         }
         if (resource == new GroupResource("", "services"))
-            return new(ServiceUsage.Tracks, ServiceUsage.Of(document.Deserialize<V1Service>()!), scopes => scopes.IsEmpty);
+            return new(ServiceUsage.Tracks, ServiceUsage.Of(document.ToModel<V1Service>()!), scopes => scopes.IsEmpty);
         if (resource == new GroupResource("resource.k8s.io", "resourceclaims"))
-            return new(DeviceUsage.Tracks, DeviceUsage.Of(document.Deserialize<Resourcev1ResourceClaim>()!), scopes => scopes.IsEmpty);
+            return new(DeviceUsage.Tracks, DeviceUsage.Of(document.ToModel<Resourcev1ResourceClaim>()!), scopes => scopes.IsEmpty);
         return new(name => ObjectCount.ResourceOf(name) == resource, ObjectCount.Of(resource), scopes => scopes.IsEmpty);
     }
 }

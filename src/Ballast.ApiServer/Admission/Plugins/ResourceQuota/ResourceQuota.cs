@@ -1,8 +1,8 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Quantities;
 using Ballast.ApiMachinery.ResourceQuotas;
+using Ballast.ApiMachinery.Serialization;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
 using k8s.Models;
@@ -39,16 +39,16 @@ internal sealed class ResourceQuota(QuotaConfiguration? configuration, Admission
 
     private async Task<Dictionary<string, Quantity>> ExtendedUsageAsync(JsonObject document, DateTime now, CancellationToken cancel)
     {
-        var claim = document.Deserialize<Resourcev1ResourceClaim>()!;
+        var claim = document.ToModel<Resourcev1ResourceClaim>()!;
         var classes = await objects.ListAsync(new(Claims.Group, "deviceclasses"), "", cancel);
         var pod = ExtendedDeviceUsage.PodOf(claim) is { } owner
             ? await objects.FindNewestAsync(new("", "pods"), document.Namespace, owner.Name, cancel)
             : null;
         var others = pod is null ? [] : await objects.ListAsync(Claims, document.Namespace, cancel, ReadConsistency.Linearizable);
         return new ExtendedDeviceUsage(
-            name => classes.FirstOrDefault(c => c.Name == name)?.Deserialize<V1DeviceClass>(),
-            _ => pod?.Deserialize<V1Pod>(),
-            others.Select(other => other.Deserialize<Resourcev1ResourceClaim>()!)
+            name => classes.FirstOrDefault(c => c.Name == name)?.ToModel<V1DeviceClass>(),
+            _ => pod?.ToModel<V1Pod>(),
+            others.Select(other => other.ToModel<Resourcev1ResourceClaim>()!)
         ).Of(claim, now);
     }
 

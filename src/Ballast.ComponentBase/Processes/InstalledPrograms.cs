@@ -1,20 +1,20 @@
-namespace Ballast.Admin.Prerequisites;
+namespace Ballast.ComponentBase.Processes;
 
 /// <summary>Finds the machine's programs, whatever installed them.</summary>
 public static class InstalledPrograms
 {
     /// <summary>The PATH that systemd gives a unit. A user's lacks <c>sbin</c> on Debian, and sudo's <c>/usr/local</c> on RHEL.</summary>
-    internal static IReadOnlyList<string> Standard { get; } =
-    ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+    public static IReadOnlyList<string> Standard { get; } = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
     /// <summary>PATH, and then the standard folders.</summary>
-    internal static IReadOnlyList<string> Folders =>
-        [.. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries).Union(Standard)];
+    public static IReadOnlyList<string> Folders => [.. OnPath.Union(Standard)];
+
+    internal static string[] OnPath => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>The program's full path, or null if the machine does not have it.</summary>
     public static string? Find(string program) => Find(program, Folders);
 
-    internal static string? Find(string program, IEnumerable<string> folders) =>
+    public static string? Find(string program, IEnumerable<string> folders) =>
         folders.Select(folder => Path.Combine(folder, program)).FirstOrDefault(IsExecutable);
 
     // File.Exists is also true of a link that leads nowhere, such as one to a plugin whose package was removed.

@@ -1,0 +1,16 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
+using Ballast.ApiMachinery.Serialization;
+using Ballast.ComponentBase.Revocations;
+
+namespace Ballast.Backups;
+
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(Backup))]
+[JsonSerializable(typeof(BackupProof))]
+[JsonSerializable(typeof(Revocation))]
+internal sealed partial class JsonTypes : JsonSerializerContext
+{
+    [ModuleInitializer]
+    internal static void Register() => GeneratedTypes.Resolver.Add(() => Default);
+}

@@ -1,0 +1,20 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
+using Ballast.ApiMachinery.Serialization;
+using Ballast.Client.Fencing;
+using Ballast.Client.Remediation;
+
+namespace Ballast.Client;
+
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(ExecPlugin.ExecCredential))]
+[JsonSerializable(typeof(FencingPromise.Stored))]
+[JsonSerializable(typeof(IReadOnlyList<RemediationAction>))]
+[JsonSerializable(typeof(PartialObjectMetadata))]
+[JsonSerializable(typeof(RemediationAction[]))]
+[JsonSerializable(typeof(RemediationPause))]
+internal sealed partial class JsonTypes : JsonSerializerContext
+{
+    [ModuleInitializer]
+    internal static void Register() => GeneratedTypes.Resolver.Add(() => Default);
+}
