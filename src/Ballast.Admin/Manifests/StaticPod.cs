@@ -84,6 +84,9 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
     /// <exception cref="ClusterException">A patch does not fit.</exception>
     public string Render()
     {
+        // A static pod's UID is a hash of this text, so even a line break at its end would restart etcd.
+        if (Patches?.Has(Component) != true && Variables.Count + Volumes.Count == 0)
+            return ApiYaml.Serialize(Pod());
         var pod = Document();
         return YamlWriter.Write(Patches?.Apply(Component, pod) ?? pod);
     }
