@@ -49,13 +49,8 @@ internal static class RevisionData
     /// <summary>Empty if someone has put something else there.</summary>
     private static JsonObject Template(V1ControllerRevision revision)
     {
-        var template =
-            (
-                Document(revision.Data as JsonNode ?? (revision.Data is JsonElement read ? JsonCodec.Api.SerializeToNode(read) : null))[
-                    "spec"
-                ] as JsonObject
-            )?["template"]?.DeepClone() as JsonObject
-            ?? [];
+        var data = revision.Data is JsonElement read ? Document(read) : revision.Data as JsonObject;
+        var template = (data?["spec"] as JsonObject)?["template"]?.DeepClone() as JsonObject ?? [];
         template.Remove(Directive);
         return template;
     }

@@ -114,9 +114,10 @@ internal sealed class RevisionHistory<T>
         }
         catch (HttpOperationException e) when (e.IsAlreadyExists)
         {
-            // Either our own revision, not yet in the cache, or someone else's.
+            // The cache may not show yet that it is ours, or an orphan. Another name would restart every pod.
             var found = await _client.GetAsync(ns, name, cancel);
-            return found.Metadata.IsControlledBy(owner) && RevisionData.Text(found) == RevisionData.Text(template) ? found : null;
+            var isFree = found.Metadata.IsControlledBy(owner) || found.Metadata.OwnerReferences?.Any(o => o.Controller == true) != true;
+            return isFree && RevisionData.Text(found) == RevisionData.Text(template) ? found : null;
         }
     }
 }

@@ -250,8 +250,11 @@ public sealed class StatefulSetTests : IAsyncDisposable
         Assert.NotEqual(name, status.UpdateRevision);
     }
 
-    [Fact]
-    public async Task Orphans_are_adopted_with_their_history()
+    /// <summary>A revision without labels is not adopted, just like one that a stale cache still shows with its old owner.</summary>
+    [Theory]
+    [InlineData("""{"metadata": {"ownerReferences": null}}""")]
+    [InlineData("""{"metadata": {"ownerReferences": null, "labels": null}}""")]
+    public async Task Orphans_are_adopted_with_their_history(string ofRevision)
     {
         await StartAsync();
         await CreateAsync(Make.StatefulSet("web", 2));
@@ -261,7 +264,7 @@ public sealed class StatefulSetTests : IAsyncDisposable
         var orphan = new { metadata = new { ownerReferences = (string[])[] } }; // as the garbage collector does with --cascade=orphan
         foreach (var name in await NamesAsync())
             await _cluster.Client.Resources<V1Pod>().MergePatchAsync("default", name, orphan, Cluster.Cancel);
-        await _cluster.Client.Resources<V1ControllerRevision>().MergePatchAsync("default", revision, orphan, Cluster.Cancel);
+        await _cluster.Client.Resources<V1ControllerRevision>().MergePatchAsync("default", revision, ofRevision, Cluster.Cancel);
         await CreateAsync(Make.StatefulSet("web", 2));
         Assert.Equal(revision, (await StatusAsync(s => s.AvailableReplicas == 2)).UpdateRevision);
         Assert.Equal(uids, (await _cluster.ListAsync<V1Pod>()).Select(p => p.Metadata.Uid));
