@@ -100,7 +100,7 @@ internal sealed class DeadNodeController : IController
                 ? Age(lease) >= lease.Period + Lateness - ProbeTimeout
                 : Age(lease) >= deadline - ProbeTimeout && Reachability.IsProven(node);
             if (isDue)
-                _tasks.Open(node.Name(), () => InvestigateAsync(node, address, lease, deadline, cancel), cancel);
+                _tasks.Open(node.Name(), () => InvestigateAsync(node, address, deadline, cancel), cancel);
         }
     }
 
@@ -123,32 +123,44 @@ internal sealed class DeadNodeController : IController
 
     private bool IsLate(SeenLease? lease) => lease is not null && Age(lease) >= lease.Period + Lateness;
 
-    private async Task InvestigateAsync(V1Node node, KubeletAddress address, SeenLease lease, TimeSpan deadline, CancellationToken cancel)
+    private async Task InvestigateAsync(V1Node node, KubeletAddress address, TimeSpan deadline, CancellationToken cancel)
     {
-        if (await IsOutOfReachAsync(node, address, cancel))
+        if (await ProbeUntilLateAsync(node, address, deadline, cancel) is { } lease)
         {
             if (!await _leases.IsUnchangedAsync(node.Name(), lease, cancel))
                 await _reachability.RenewedUnreachedAsync(node, cancel);
-            else if (IsOn && Age(lease) >= deadline)
+            else if (IsOn)
                 await GiveUpAsync(node, cancel);
         }
         await Task.Delay(BetweenProbes, _context.Time, cancel);
     }
 
-    private async Task<bool> IsOutOfReachAsync(V1Node node, KubeletAddress address, CancellationToken cancel)
+    /// <returns>The Lease that has become late while nobody reached the node, or null.</returns>
+    private async Task<SeenLease?> ProbeUntilLateAsync(V1Node node, KubeletAddress address, TimeSpan deadline, CancellationToken cancel)
     {
-        if (!await _access.Kubelets.ProbeAsync(address, Alone, cancel))
-        {
+        if (
+            await AnswersAsync(node, address, Alone, cancel)
+            || !Reachability.IsProven(node)
+            || _leases.LastObserved(node.Name()) is not { } lease
+        )
+            return null;
+        // A node's last renewal can arrive after its death, above all if an API server has died with it.
+        var rest = new[] { Alone, deadline - KubeletClient.IndirectProbeTimeout }.Max() - Age(lease);
+        if (rest > TimeSpan.Zero && await AnswersAsync(node, address, rest, cancel))
+            return null;
+        var own = AnswersAsync(node, address, KubeletClient.IndirectProbeTimeout, cancel);
+        var confirmed = IndirectProbe.Of(node, _nodes.List(), Random.Shared).ConfirmAsync(address, _access.Kubelets, cancel);
+        return await Task.WhenAll(own, confirmed) is [false, true] ? lease : null;
+    }
+
+    private async Task<bool> AnswersAsync(V1Node node, KubeletAddress address, TimeSpan within, CancellationToken cancel)
+    {
+        var answers = await _access.Kubelets.ProbeAsync(address, within, cancel);
+        if (answers)
+            await _reachability.AnsweredAsync(node, address, cancel);
+        else
             _reachability.Unanswered(node);
-            if (!Reachability.IsProven(node))
-                return false;
-            var own = _access.Kubelets.ProbeAsync(address, KubeletClient.IndirectProbeTimeout, cancel);
-            var confirmed = IndirectProbe.Of(node, _nodes.List(), Random.Shared).ConfirmAsync(address, _access.Kubelets, cancel);
-            if (await Task.WhenAll(own, confirmed) is [false, var isConfirmed])
-                return isConfirmed;
-        }
-        await _reachability.AnsweredAsync(node, address, cancel);
-        return false;
+        return answers;
     }
 
     private async Task GiveUpAsync(V1Node judged, CancellationToken cancel)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Ballast.Client;
 using Ballast.Client.Informers;
 using k8s.Models;
@@ -10,13 +11,13 @@ namespace Ballast.ControllerManager.Nodes;
 /// <param name="Age">How old it was then, by two wall clocks. Zero if this process saw it change.</param>
 internal sealed record SeenLease(string Version, long Seen, TimeSpan Period, TimeSpan Age);
 
-/// <summary>Since when each node's Lease has not changed. Only <see cref="IsUnchangedAsync"/> is safe for concurrent use.</summary>
+/// <summary>Since when each node's Lease has not changed. One thread observes, and any may ask.</summary>
 internal sealed class LeaseSilences(ControllerContext context, ApiClient manager)
 {
     private const string Namespace = "kube-node-lease";
 
     private readonly Store<V1Lease> _leases = context.Informers.For<V1Lease>(new ListScope(Namespace)).Store;
-    private readonly Dictionary<string, SeenLease> _seen = [];
+    private readonly ConcurrentDictionary<string, SeenLease> _seen = [];
 
     /// <summary>How often a kubelet renews such a Lease.</summary>
     public static TimeSpan PeriodOf(V1LeaseSpec? spec) => TimeSpan.FromSeconds((spec?.LeaseDurationSeconds ?? 40) / 4.0);
@@ -32,11 +33,13 @@ internal sealed class LeaseSilences(ControllerContext context, ApiClient manager
         return _seen[node] = new(lease.ResourceVersion(), context.Time.GetTimestamp(), PeriodOf(spec), age);
     }
 
+    public SeenLease? LastObserved(string node) => _seen.GetValueOrDefault(node);
+
     /// <summary>Forgets the nodes that are gone.</summary>
     public void KeepOnly(Store<V1Node> nodes)
     {
         foreach (var gone in _seen.Count > nodes.Count ? _seen.Keys.Where(name => nodes.Get("", name) is null).ToList() : [])
-            _seen.Remove(gone);
+            _seen.TryRemove(gone, out _);
     }
 
     /// <summary>By a consistent read: the watch may have stalled.</summary>

@@ -96,6 +96,25 @@ public sealed class DeadNodeTests : IAsyncDisposable
         await UntilLeavingAsync("five", "four", "web");
     }
 
+    [Theory]
+    [InlineData(8)]
+    [InlineData(35)]
+    public async Task A_last_renewal_that_arrives_during_the_probing_starts_the_grace_period_and_costs_no_second_one(int graceSeconds)
+    {
+        _graceSeconds = graceSeconds;
+        await StartAsync();
+        await _nodes.PassAsync(7.5);
+        Hosts.Gone = ["w1-a"];
+        _nodes.BehindFirewall.Add("w1-a");
+        await _nodes.PassAsync(2.5);
+        _nodes.BehindFirewall.Clear();
+
+        await _nodes.PassAsync(Math.Max(graceSeconds, 10) - 1);
+        Assert.Empty(Hosts.Remediations);
+        await _nodes.PassAsync(3);
+        await UntilLeavingAsync("web");
+    }
+
     [Fact]
     public async Task A_new_leader_does_not_wait_for_another_lease()
     {

@@ -60,8 +60,8 @@ internal sealed record Mutant(string Project, string Source, string Original, st
             ["one probe"] = new(
                 "Ballast.ControllerManager",
                 "DeadNodes/DeadNodeController.cs",
-                "if (await IsOutOfReachAsync(node, address, cancel))",
-                "deadline = default; if (!await _access.Kubelets.ProbeAsync(address, TimeSpan.FromMilliseconds(500), cancel))"
+                "await ProbeUntilLateAsync(node, address, deadline, cancel)",
+                "!await _access.Kubelets.ProbeAsync(address, TimeSpan.FromMilliseconds(500), cancel) && _leases.LastObserved(node.Name())"
             ),
             ["every pod goes early"] = new(
                 "Ballast.ControllerManager",
