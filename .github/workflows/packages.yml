@@ -10,7 +10,7 @@ permissions:
 jobs:
   publish:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
@@ -18,7 +18,8 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - run: ./ballast package --output out/dist
+      - uses: mamba-org/setup-micromamba@v2
+      - run: ./ballast package --output out/dist --native
       - run: eng/publish "$GITHUB_REF_NAME" out/dist
         env:
           GH_TOKEN: ${{ github.token }}

@@ -24,6 +24,7 @@ public sealed class PackageTests : IDisposable
     [Theory]
     [InlineData("--output is missing")]
     [InlineData("\"x86\" is not one of amd64, arm64", "--output=unused", "--arch", "x86")]
+    [InlineData("--native is only for", "--output=unused", "--arch=arm64", "--native")]
     public async Task A_wrong_command_line_is_named(string sentence, params string[] arguments)
     {
         var refused = await Shell.RunAsync($"{ConsoleCommand.Root()}/ballast", ["package", .. arguments]);
@@ -36,7 +37,7 @@ public sealed class PackageTests : IDisposable
     private async Task InstallAndStartAsync(string checkout)
     {
         var architecture = (await Shell.RunAsync("dpkg", ["--print-architecture"])).Output.Trim();
-        string[] arguments = ["package", "--output", $"{_folder}/dist", "--arch", architecture, "--format", "deb"];
+        string[] arguments = ["package", "--output", $"{_folder}/dist", "--arch", architecture, "--format", "deb", "--no-native"];
         // Clusters run without the public CAs, which a first build needs for NuGet.
         string[] command = ["-u", "SSL_CERT_FILE", "-u", "SSL_CERT_DIR", $"{checkout}/ballast", .. arguments];
         var package = (await Shell.RunAsync("env", command, limit: TimeSpan.FromMinutes(20))).MustSucceed().Lines[^1];

@@ -12,7 +12,7 @@ internal static class DebianPackage
             return given;
         var script = Path.GetFullPath("../../../../../eng/package", AppContext.BaseDirectory);
         var architecture = (await Shell.RunAsync("dpkg", ["--print-architecture"])).MustSucceed().Lines[0];
-        string[] arguments = ["--output", folder, "--arch", architecture, "--format", "deb"];
+        string[] arguments = ["--output", folder, "--arch", architecture, "--format", "deb", "--no-native"];
         (await Shell.RunAsync(script, arguments, limit: TimeSpan.FromMinutes(15))).MustSucceed();
         return Directory.GetFiles(folder, "*.deb").Single();
     }
