@@ -65,11 +65,11 @@ public sealed partial class ReleaseGateTests
                 .Select(row => row.Value)
         );
 
-    /// <summary>UpstreamSuiteTests goes beyond <c>[Conformance]</c>.</summary>
+    /// <summary>Upstream's tests without a feature label are too many for a shard.</summary>
     [Fact]
     public void Every_long_test_is_in_a_shard()
     {
-        var named = Shards.Split(' ', '\n').Append("UpstreamSuiteTests").ToHashSet();
+        var named = Shards.Split(' ', '\n').Append("Tests_without_a_feature").ToHashSet();
         Repository.AssertNone(
             from project in Repository.Projects("tests")
             from source in project.Sources

@@ -4,11 +4,12 @@ using System.Text;
 namespace Ballast.Fuzz;
 
 /// <summary>
-/// Bodies as deep and as wide as clients may send them, from a few bytes: the first two say how many of the parts that the others name.
+/// Bodies as deep and as wide as clients may send them, from a few bytes: the first says how many of the parts that the others name.
 /// </summary>
 internal static class BodyShape
 {
     private const int Longest = 1 << 20;
+    private const int MostParts = 1 << 16;
 
     // The # is the part's number.
     private static readonly string[] Parts =
@@ -29,14 +30,14 @@ internal static class BodyShape
 
     public static byte[] From(byte[] bytes)
     {
-        if (bytes.Length < 3)
+        if (bytes.Length < 2)
             return [];
         var body = new StringBuilder("{");
         var open = new Stack<string>();
-        var count = (bytes[0] << 8) | bytes[1];
+        var count = Sizes.UpTo(MostParts, bytes[0]);
         for (var i = 0; i < count && body.Length < Longest; i++)
         {
-            var part = Parts[bytes[2 + (i % (bytes.Length - 2))] % Parts.Length];
+            var part = Parts[bytes[1 + (i % (bytes.Length - 1))] % Parts.Length];
             _ = body.Append(body[^1] == '{' ? "" : ",")
                 .Append(part.Replace("#", i.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
             if (part[^1] == '{')

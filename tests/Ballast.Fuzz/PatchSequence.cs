@@ -4,7 +4,7 @@ using System.Text;
 namespace Ballast.Fuzz;
 
 /// <summary>
-/// JSON patches of thousands of operations, from a few bytes: each names a step, and they come again until there are many. Every step can
+/// JSON patches of thousands of operations, from a few bytes: the first says how many, and the others name steps. Every step can
 /// be done after any other, so that only a limit ends a sequence.
 /// </summary>
 internal static class PatchSequence
@@ -30,9 +30,10 @@ internal static class PatchSequence
     public static byte[] From(byte[] bytes)
     {
         var patch = new StringBuilder("[" + Start);
-        for (var i = 0; bytes.Length > 0 && i < MostSteps; i++)
+        var count = bytes.Length < 2 ? 0 : Sizes.UpTo(MostSteps, bytes[0]);
+        for (var i = 0; i < count; i++)
         {
-            var step = Steps[bytes[i % bytes.Length] % Steps.Length];
+            var step = Steps[bytes[1 + (i % (bytes.Length - 1))] % Steps.Length];
             _ = patch.Append(',').Append(step.Replace("#", i.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
         }
         return Encoding.UTF8.GetBytes(patch.Append(']').ToString());

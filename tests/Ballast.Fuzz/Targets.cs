@@ -112,18 +112,18 @@ internal static class Targets
             ["schema"] = new(bytes => Validate(Object(bytes)), Bytes(Structural)),
             ["patchsequence"] = new(
                 bytes => Check(JsonPatch.Apply(Live(), Decoded(PatchSequence.From(bytes)))),
-                [0, 1, 2, 3],
-                [4, 8, 5, 6, 4, 7]
+                [60, 0, 1, 2, 3],
+                [255, 4, 8, 5, 6, 4, 7]
             ),
             ["shape"] = new(
                 bytes => Check(RequestBody.Decode(BodyShape.From(bytes), BodyFormat.Json).Document),
-                [0, 200, 1, 2, 3],
-                [255, 255, 0, 1, 2, 9, 7]
+                [60, 1, 2, 3],
+                [255, 0, 1, 2, 9, 7]
             ),
             ["shapedpatch"] = new(
                 bytes => Check(StrategicMergePatch.Apply(Live(), Object(BodyShape.From(bytes)), PodSchema)),
-                [0, 200, 1, 2, 3],
-                [255, 255, 4, 5, 6, 9, 7]
+                [60, 1, 2, 3],
+                [255, 4, 5, 6, 9, 7]
             ),
             ["nodestatus"] = new(bytes => ProxiedRequests.ToNode(Object(bytes)), Bytes(NodeStatus)),
             ["proxypath"] = new(

@@ -131,12 +131,7 @@ public sealed class UpgradeToAnotherBuildTests
         Assert.Contains("control-plane-1, worker-1, worker-2, load-balancer", done.Output, StringComparison.Ordinal);
         Assert.Matches("pods? evicted", done.Error);
 
-        var programs = (await cluster.StatusAsync())["hosts"]!
-            .AsArray()
-            .SelectMany(h => h!["components"]!.AsArray())
-            .Where(c => (string)c!["name"]! != "etcd")
-            .Select(c => File.ResolveLinkTarget($"/proc/{c!["processId"]}/exe", returnFinalTarget: false)!.FullName)
-            .ToList();
+        var programs = await cluster.ProgramsAsync();
         // Six of the control plane, two of each worker, and the load balancer in front.
         Assert.Equal(11, programs.Count);
         Assert.All(programs, p => Assert.Equal(next, p));

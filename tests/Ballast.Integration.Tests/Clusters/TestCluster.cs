@@ -159,6 +159,16 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>The host of a lease's holder: <c>kube-scheduler</c> → <c>control-plane-2</c>.</summary>
     public async Task<string> LeaderHostAsync(string lease) => HostOf(await HolderAsync(lease));
 
+    /// <summary>The file that each process of Ballast runs from.</summary>
+    public async Task<List<string>> ProgramsAsync() =>
+        [
+            .. (await StatusAsync())["hosts"]!
+                .AsArray()
+                .SelectMany(h => h!["components"]!.AsArray())
+                .Where(c => (string)c!["name"]! != "etcd")
+                .Select(c => File.ResolveLinkTarget($"/proc/{c!["processId"]}/exe", returnFinalTarget: false)!.FullName),
+        ];
+
     public static string HostOf(string holder) => holder[..holder.IndexOf('_', StringComparison.Ordinal)];
 
     /// <summary>Whether a process of any host has logged a line with all of these words.</summary>

@@ -12,6 +12,8 @@ public sealed class UpstreamSuiteTests(ITestOutputHelper output)
     /// <summary>The disruptive tests stop programs over a provider's SSH.</summary>
     private const string Harmless = "!Disruptive && !Flaky";
 
+    private const string Storage = $"{Beyond} && sig-storage && {Harmless}";
+
     [Fact]
     public Task Conformance() => RunAsync("conformance", "Conformance");
 
@@ -25,9 +27,12 @@ public sealed class UpstreamSuiteTests(ITestOutputHelper output)
     public Task Network_policies() => RunAsync("network-policy", $"Feature: consistsOf NetworkPolicy && {Harmless}");
 
     [Fact]
-    public Task Storage() => RunAsync("storage", $"{Beyond} && sig-storage && {Harmless}");
+    public Task Storage_without_CSI() => RunAsync("storage", Storage, skip: "CSI");
 
-    private async Task RunAsync(string part, string labels)
+    [Fact]
+    public Task Storage_with_CSI() => RunAsync("csi", Storage, focus: "CSI");
+
+    private async Task RunAsync(string part, string labels, string focus = ".", string skip = "^$")
     {
         var suite = MachineCluster.Given("E2E_TEST", "upstream's e2e.test, with ginkgo and kubectl beside it");
         var images = MachineCluster.Given("E2E_IMAGES", "an archive of the images that e2e.test --list-images names");
@@ -45,8 +50,8 @@ public sealed class UpstreamSuiteTests(ITestOutputHelper output)
                 $"--kubeconfig={cluster.Kubeconfig}",
                 $"--results={results}",
                 "--parallel=12",
-                "--focus=.",
-                $"--skip={notRun.Pattern}",
+                $"--focus={focus}",
+                $"--skip={notRun.Pattern}|{skip}",
                 "--",
                 $"--ginkgo.label-filter={labels}",
                 $"--kubectl-path={Path.Combine(Path.GetDirectoryName(suite)!, "kubectl")}",
