@@ -49,7 +49,7 @@ internal sealed class LiveNodesSuite : SerialSuite
             await fleet.FillAsync(cancel);
             fleet.StartCreatingPods();
             await Task.Delay(options.Phase / 2, cancel);
-            await MeasureSteadyAsync();
+            await WithoutCollectionsAsync(MeasureSteadyAsync);
             await Console.Error.WriteLineAsync("  a control plane dies, and returns");
             await WithoutCollectionsAsync(MeasureDeathAsync);
             await pass.MeasureAsync(LiveWorks.Balance, MeasureReturnAsync, cancel);

@@ -32,9 +32,10 @@ internal ref struct MessageEncoder
 
     private void WriteFields(MessageType type)
     {
+        var position = -1;
         while (_json.Read() && _json.TokenType == JsonTokenType.PropertyName)
         {
-            var position = PositionIn(type);
+            position = type.PositionAfter(position, _json.ValueSpan) is >= 0 and var next ? next : PositionIn(type);
             _json.Read();
             if (position >= 0 && type.Fields[position] is { Number: > 0 } field && _json.TokenType != JsonTokenType.Null)
                 WriteInlined(field, 0);

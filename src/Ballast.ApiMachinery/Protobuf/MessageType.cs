@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiMachinery.Schemas;
 
@@ -18,6 +19,7 @@ internal sealed class MessageType
     private static readonly ConcurrentDictionary<string, MessageType?> BySchema = new();
 
     private readonly Dictionary<int, MessageField> _byNumber;
+    private readonly byte[][] _names;
     private readonly Dictionary<string, int>.AlternateLookup<ReadOnlySpan<char>> _positions;
 
     private MessageType(string line)
@@ -28,6 +30,7 @@ internal sealed class MessageType
         var declared = words.Skip(IsOneOf ? 2 : 1).Select(word => MessageField.Parse(word, Name[..Name.LastIndexOf('.')])).ToArray();
         _byNumber = declared.ToDictionary(f => f.Number);
         Fields = [.. declared.SelectMany(Flatten)];
+        _names = [.. Fields.Select(f => Encoding.UTF8.GetBytes(f.Name))];
         AlwaysWritten = Fields.Count(f => !f.OmitsEmpty);
         _positions = Enumerable.Range(0, Fields.Length).ToDictionary(i => Fields[i].Name).GetAlternateLookup<ReadOnlySpan<char>>();
     }
@@ -63,6 +66,15 @@ internal sealed class MessageType
 
     /// <summary>The field's index in <see cref="Fields"/>, or -1.</summary>
     public int PositionOf(ReadOnlySpan<char> name) => _positions.TryGetValue(name, out var position) ? position : -1;
+
+    /// <summary>Without hashing, if the field comes after <paramref name="previous"/>, as in every stored object. Otherwise -1.</summary>
+    public int PositionAfter(int previous, ReadOnlySpan<byte> name)
+    {
+        for (var position = previous + 1; position < _names.Length; position++)
+            if (name.SequenceEqual(_names[position]))
+                return position;
+        return -1;
+    }
 
     /// <summary>For a <see cref="IsOneOf"/> message: the field that holds a JSON object, or else the other one.</summary>
     public MessageField? Choice(bool isObject) => Array.Find(Fields, f => (f.Shape == FieldShape.Pointer) == isObject);

@@ -40,13 +40,15 @@ public static class TypeErrors
 
     private static string? CheckObject(JsonObject value, Schema schema, string owner, DocumentPath path)
     {
-        var inside = schema.Properties.Count > 0 ? schema.Name : owner;
-        foreach (var (name, child) in value)
+        var isStruct = schema.Properties.Count > 0;
+        var inside = isStruct ? schema.Name : owner;
+        for (var i = 0; i < value.Count; i++)
         {
+            var (name, child) = value.GetAt(i);
             if (
                 child is not null
                 && schema.Field(name) is { } known
-                && Check(child, known, inside, schema.Properties.Count > 0 ? path.Child(name) : path) is { } error
+                && Check(child, known, inside, isStruct ? path.Child(name) : path) is { } error
             )
                 return error;
         }
@@ -55,9 +57,9 @@ public static class TypeErrors
 
     private static string? CheckList(JsonArray list, Schema items, string owner, DocumentPath path)
     {
-        foreach (var item in list)
+        for (var i = 0; i < list.Count; i++)
         {
-            if (Check(item, items, owner, path) is { } error)
+            if (Check(list[i], items, owner, path) is { } error)
                 return error;
         }
         return null;

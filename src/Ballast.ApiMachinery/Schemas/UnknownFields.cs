@@ -75,8 +75,9 @@ public static class UnknownFields
     {
         var any = false;
         HashSet<string>? unknown = null;
-        foreach (var (name, child) in value)
+        for (var i = 0; i < value.Count; i++)
         {
+            var (name, child) = value.GetAt(i);
             var known =
                 schema.EmbeddedResource && name == "metadata"
                     ? SchemaCatalog.ObjectMeta

@@ -342,14 +342,5 @@ internal static class KnownFeatures
 
     /// <param name="path">Steps between dots. <c>a|b</c> is either field.</param>
     /// <param name="when">Which values need the gate; null for all.</param>
-    private static GatedField[] Drop(string path, Func<JsonNode, bool>? when = null)
-    {
-        IEnumerable<string[]> paths =
-        [
-            [],
-        ];
-        foreach (var step in path.Split('.'))
-            paths = paths.SelectMany(start => step.Split('|').Select(string[] (field) => [.. start, field]));
-        return [.. paths.Select(steps => new GatedField(steps) { When = when })];
-    }
+    private static GatedField[] Drop(string path, Func<JsonNode, bool>? when = null) => [new(path.Split('.')) { When = when }];
 }

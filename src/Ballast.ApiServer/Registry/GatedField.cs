@@ -8,10 +8,14 @@ using Ballast.ApiServer.Registry.Validation;
 namespace Ballast.ApiServer.Registry;
 
 /// <summary>A field, or some of its values, that only a feature gate allows. While the gate is off, it is dropped or refused.</summary>
-/// <param name="Path">The steps from the object's root. <c>*</c> is each item of a list, or each value of a map.</param>
+/// <param name="Path">The steps from the root. <c>*</c> is each item of a list or value of a map, and <c>a|b</c> either field.</param>
 internal sealed record GatedField(string[] Path)
 {
-    private readonly byte[][] _quoted = [.. Path.Select(step => step == "*" ? [] : Encoding.UTF8.GetBytes($"\"{step}\""))];
+    private readonly string[][] _names = [.. Path.Select(step => step.Split('|'))];
+    private readonly byte[][] _quoted =
+    [
+        .. Path.Select(step => step.AsSpan().ContainsAny('*', '|') ? [] : Encoding.UTF8.GetBytes($"\"{step}\"")),
+    ];
 
     /// <summary>Which values need the gate; null for all.</summary>
     public Func<JsonNode, bool>? When { get; init; }
@@ -27,7 +31,12 @@ internal sealed record GatedField(string[] Path)
         if (Unopened.TryGet(node, out var text) && !MayBeIn(JsonMarshal.GetRawUtf8Value(text), step))
             return false;
         if (Path[step] != "*")
-            return IsUsedIn((node as JsonObject)?[Path[step]], step + 1);
+        {
+            foreach (var name in _names[step])
+                if (IsUsedIn((node as JsonObject)?[name], step + 1))
+                    return true;
+            return false;
+        }
         for (var i = 0; i < ((node as JsonArray)?.Count ?? (node as JsonObject)?.Count); i++)
             if (IsUsedIn(node[i], step + 1))
                 return true;
@@ -37,7 +46,9 @@ internal sealed record GatedField(string[] Path)
     /// <summary>The places where it is used.</summary>
     public IEnumerable<Field> UsesIn(JsonObject document, FieldErrors errors) =>
         Path.Aggregate<string, IEnumerable<Field>>([new(document, FieldPath.Root, errors)], (fields, step) =>
-                step == "*" ? fields.SelectMany(f => f.Items.Concat(f.Entries.Select(e => e.Field))) : fields.Select(f => f[step])
+                step == "*"
+                    ? fields.SelectMany(f => f.Items.Concat(f.Entries.Select(e => e.Field)))
+                    : fields.SelectMany(f => step.Split('|').Select(name => f[name]))
             )
             .Where(field => IsUsedIn(field.Value, Path.Length));
 

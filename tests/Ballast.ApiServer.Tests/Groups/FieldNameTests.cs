@@ -96,10 +96,13 @@ public sealed partial class FieldNameTests
         );
 
         static bool Leads(Schema? schema, string[] path) =>
-            path.Aggregate(schema, (at, step) =>
-                step == "*" ? at?.Items ?? at?.AdditionalProperties : at?.Properties.GetValueOrDefault(step)
-            )
-                is not null;
+            schema is not null
+            && path switch
+            {
+                [] => true,
+                ["*", .. var rest] => Leads(schema.Items ?? schema.AdditionalProperties, rest),
+                [var step, .. var rest] => step.Split('|').All(name => Leads(schema.Properties.GetValueOrDefault(name), rest)),
+            };
     }
 
     /// <summary>Without one, its objects would have no protobuf form, and be stored as they were sent.</summary>
