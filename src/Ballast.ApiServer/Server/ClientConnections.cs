@@ -26,13 +26,28 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
     // A round trip, and a busy client's turn on a processor. A load balancer that departs waits for it, so it is not Go's second.
     private static readonly TimeSpan LongestLinger = TimeSpan.FromMilliseconds(250);
 
+    // For a client of HTTP/1.1 to send its next request. Those that the balancer holds back try again after a second.
+    private static readonly TimeSpan Notice = TimeSpan.FromMilliseconds(500);
+
     private readonly ConcurrentDictionary<Connection, IPAddress?> _open = new();
     private readonly ConcurrentDictionary<IPAddress, long> _departures = new();
 
     /// <summary>Notes that a request uses its connection.</summary>
     /// <returns>Fires when the connection's watches have to end; null if it is not tracked.</returns>
-    public static CancellationToken? Use(HttpContext http) =>
-        http.Features.Get<Connection>()?.Use(HttpProtocol.IsHttp2(http.Request.Protocol));
+    public static CancellationToken? Use(HttpContext http)
+    {
+        var connection = http.Features.Get<Connection>();
+        if (connection is { IsLeaving: true })
+            AnnounceClose(http);
+        return connection?.Use(HttpProtocol.IsHttp2(http.Request.Protocol));
+    }
+
+    /// <summary>HTTP/1.1 has no GOAWAY. A connection that is closed while idle may cross its client's next request, which then fails.</summary>
+    public static void AnnounceClose(HttpContext http)
+    {
+        if (HttpProtocol.IsHttp11(http.Request.Protocol) && http.Request.Headers.Upgrade.Count == 0)
+            http.Response.Headers.Connection = "close";
+    }
 
     /// <summary>The request is the last of its connection.</summary>
     public static void SendAway(HttpContext http) => http.Features.Get<Connection>()?.SendAway();
@@ -80,7 +95,7 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
         foreach (var (connection, address) in _open)
         {
             if (connection != own && caller.Equals(address))
-                connection.SendAway();
+                _ = connection.SendAwayWithNoticeAsync(time);
         }
         return Answer.TextAsync(request, StatusCodes.Status200OK, "ok");
     }
@@ -111,9 +126,12 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
         private volatile bool _isUsed;
         private volatile bool _hasWatched;
         private volatile bool _mightRelist;
+        private volatile bool _isLeaving;
         private int _unauthenticated;
 
         public bool IsHttp2 { get; private set; }
+
+        public bool IsLeaving => _isLeaving;
 
         public bool IsMovable => IsHttp2 && _hasWatched && !_mightRelist && !_draining.IsCancellationRequested;
 
@@ -137,6 +155,15 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
                 return;
             lifetime?.RequestClose();
             EndWatches();
+        }
+
+        /// <summary>A busy client of HTTP/1.1 leaves by itself meanwhile: see <see cref="AnnounceClose"/>.</summary>
+        public async Task SendAwayWithNoticeAsync(TimeProvider time)
+        {
+            _isLeaving = true;
+            if (_isUsed && !IsHttp2)
+                await Task.Delay(Notice, time);
+            SendAway();
         }
 
         /// <summary>Kestrel goes on serving a client that ignores GOAWAY. One that obeys it may have all its streams under way.</summary>

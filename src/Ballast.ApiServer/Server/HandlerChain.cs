@@ -75,9 +75,8 @@ public sealed class HandlerChain(
         // Before anything can fail, so that a failure in the log can be matched with the client's record.
         http.Response.Headers["Audit-Id"] = http.Request.Headers.TryGetValue("Audit-Id", out var known) ? known : RandomBytes.Uuid();
         goAway.Roll(http);
-        // HTTP/1.1 has no GOAWAY. A connection that is closed while idle may cross its client's next request, which then fails.
-        if (lifecycle.IsShuttingDown && HttpProtocol.IsHttp11(http.Request.Protocol) && http.Request.Headers.Upgrade.Count == 0)
-            http.Response.Headers.Connection = "close";
+        if (lifecycle.IsShuttingDown)
+            ClientConnections.AnnounceClose(http);
         CancellationTokenSource? deadline = null;
         AuditedRequest? audit = null;
         Activity? span = null;

@@ -7,6 +7,7 @@ using Ballast.ApiServer.Server;
 using Ballast.Testing;
 using Ballast.Testing.ApiServer;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 
@@ -180,6 +181,29 @@ public sealed class GoAwayTests(ApiServerFixture fixture)
         }
     }
 
+    [Fact]
+    public async Task A_client_of_HTTP11_is_told_in_an_answer_before_its_connection_is_closed()
+    {
+        var time = new FakeTimeProvider();
+        using var lifecycle = new ServerLifecycle();
+        var (connections, closing) = (new ClientConnections(lifecycle, time), new Closing());
+        await using var connection = new DefaultConnectionContext { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) };
+        connection.Features.Set<IConnectionLifetimeNotificationFeature>(closing);
+        var goAway = new DefaultHttpContext { Request = { Method = "POST" }, Connection = { RemoteIpAddress = IPAddress.Loopback } };
+
+        await connections.TrackAsync(connection, async served =>
+        {
+            Assert.Equal("", $"{RequestOn(served, "HTTP/1.1").Response.Headers.Connection}");
+
+            await connections.ServeAsync(new(goAway), isolation: null!);
+
+            Assert.False(closing.Requested.Task.IsCompleted);
+            Assert.Equal("close", $"{RequestOn(served, "HTTP/1.1").Response.Headers.Connection}");
+            time.Advance(TimeSpan.FromMilliseconds(500));
+            await closing.Requested.Task.WaitAsync(Patience.Seconds(30), Cancel);
+        });
+    }
+
     private static DefaultHttpContext RequestOn(ConnectionContext connection, string protocol)
     {
         var http = new DefaultHttpContext { Request = { Protocol = protocol } };
@@ -190,4 +214,13 @@ public sealed class GoAwayTests(ApiServerFixture fixture)
     }
 
     private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+
+    private sealed class Closing : IConnectionLifetimeNotificationFeature
+    {
+        public TaskCompletionSource Requested { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public CancellationToken ConnectionClosedRequested { get; set; }
+
+        public void RequestClose() => Requested.TrySetResult();
+    }
 }
