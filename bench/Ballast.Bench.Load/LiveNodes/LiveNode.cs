@@ -73,6 +73,9 @@ internal sealed class LiveNode : IDisposable
     /// <summary>How often its watches have had to begin with a list.</summary>
     public int Lists => _reflectors.Sum(watch => watch.Lists);
 
+    /// <inheritdoc cref="Reflector.OpenedAt"/>
+    public long LastWatchOpenedAt => _reflectors.Max(watch => watch.OpenedAt);
+
     private string OwnPods => $"/api/v1/pods?fieldSelector=spec.nodeName%3D{_name}";
 
     private string OwnNode => $"/api/v1/nodes?fieldSelector=metadata.name%3D{_name}";

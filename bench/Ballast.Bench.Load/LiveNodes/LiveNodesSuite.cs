@@ -110,10 +110,14 @@ internal sealed class LiveNodesSuite : SerialSuite
         private async Task MeasureDeathAsync()
         {
             var latencies = MeasureLatenciesAsync(LiveWorks.AfterDeath);
+            var death = Stopwatch.GetTimestamp();
             await planes.KillLeaderAsync();
-            var back = TimeAsync(UntilBackAsync);
+            var back = await TimeAsync(UntilBackAsync);
+            // Being back takes a renewal, which may be due only in 10 s. This has no such floor.
+            var resumed = Stopwatch.GetElapsedTime(death, fleet.Nodes.Max(node => node.LastWatchOpenedAt));
+            back.Details["until all watches have resumed, s"] = resumed.TotalSeconds;
             await latencies;
-            await AddAsync(LiveWorks.Back, await back);
+            await AddAsync(LiveWorks.Back, back);
         }
 
         /// <summary>Has no time if they stay uneven, as upstream's do.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Text;
 using Ballast.ApiMachinery.Protobuf;
@@ -23,6 +24,9 @@ internal sealed class Reflector(ApiConnection api, string path, Backoff delays, 
     private int _failures;
 
     public bool IsWatching { get; private set; }
+
+    /// <summary>The timestamp at which its newest watch began.</summary>
+    public long OpenedAt { get; private set; }
 
     public int Lists { get; private set; }
 
@@ -59,7 +63,7 @@ internal sealed class Reflector(ApiConnection api, string path, Backoff delays, 
     {
         var watch = $"{path}&watch=true&allowWatchBookmarks=true&resourceVersion={_version}";
         await using var events = await api.OpenAsync(watch, MediaType, stop);
-        (IsWatching, _failures) = (true, 0);
+        (OpenedAt, IsWatching, _failures) = (Stopwatch.GetTimestamp(), true, 0);
         await (onObject is null ? ReadLinesAsync(events, stop) : ReadFramesAsync(events, stop));
     }
 
