@@ -11,13 +11,9 @@ public static class Gen0Budget
     private const string Least = "DOTNET_GCgen0size";
     private const string Most = "DOTNET_GCGen0MaxBudget";
 
-    /// <summary>The native runtime knows only this spelling.</summary>
-    private const string NativeMost = "DOTNET_GCgen0MaxBudget";
-
     /// <summary>Sets the variables for this process's next start. False if they are set already, by the user or for this start.</summary>
     public static bool TryRequestRange() =>
         (Environment.GetEnvironmentVariable(Least) ?? Environment.GetEnvironmentVariable(Most)) is null
         && Libc.SetVariable(Least, $"{12 << 20:x}", 1) == 0
-        && Libc.SetVariable(NativeMost, $"{64 << 20:x}", 0) == 0
         && Libc.SetVariable(Most, $"{64 << 20:x}", 1) == 0;
 }
