@@ -17,6 +17,8 @@ public sealed class NativePackageTests : IDisposable
         var readyToRun = await UnpackAsync(await DebianPackage.BuildAsync($"{_folder}/other", "--no-native"), "ready-to-run");
         Assert.False(File.Exists($"{native}.dll"));
         Assert.True(File.Exists($"{readyToRun}.dll"));
+        Assert.DoesNotContain("[AVX2]", await PreflightWithoutAvx2Async(native), StringComparison.Ordinal);
+        Assert.Contains("[AVX2]", await PreflightWithoutAvx2Async(readyToRun), StringComparison.Ordinal);
         await using var cluster = await TestCluster.UpWithAsync(native, "--control-planes", "1", "--workers", "1");
         await cluster.KubectlAsync("create", "secret", "generic", "kept", "--from-literal=a=b");
 
@@ -33,6 +35,16 @@ public sealed class NativePackageTests : IDisposable
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private async Task<string> PreflightWithoutAvx2Async(string program)
+    {
+        const string Script = """
+            ip link set lo up
+            DOTNET_EnableAVX2=0 "$1" init phase preflight --root-dir "$2" \
+              --apiserver-advertise-address 127.0.0.1 --control-plane-endpoint 127.0.0.1:6443 2>&1
+            """;
+        return (await Shell.RunAsync("unshare", ["--net", "sh", "-ec", Script, "sh", program, $"{_folder}/host"])).MustSucceed().Output;
+    }
 
     private async Task<string> UnpackAsync(string package, string name)
     {

@@ -1,11 +1,13 @@
+using System.Runtime;
 using System.Runtime.Intrinsics.X86;
 
 namespace Ballast.Admin.Phases.Preflight;
 
-/// <summary>The program is precompiled for x86-64-v3. On an older processor it compiles itself at every start.</summary>
+/// <summary>The ReadyToRun build is precompiled for x86-64-v3. On an older processor it compiles itself at every start.</summary>
 internal sealed class ProcessorCheck : IPreflightCheck
 {
-    internal bool LacksAvx2 { get; init; } = X86Base.IsSupported && !Avx2.IsSupported;
+    // The native program never compiles anything. It is built without AVX2, so it sees that on no processor.
+    internal bool LacksAvx2 { get; init; } = JitInfo.GetCompiledMethodCount() > 0 && X86Base.IsSupported && !Avx2.IsSupported;
 
     public Task<IReadOnlyList<PreflightFinding>> RunAsync(PhaseContext context, CancellationToken cancel)
     {
