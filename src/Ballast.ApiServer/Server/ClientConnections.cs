@@ -42,7 +42,7 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
         return connection?.Use(HttpProtocol.IsHttp2(http.Request.Protocol));
     }
 
-    /// <summary>HTTP/1.1 has no GOAWAY. A connection that is closed while idle may cross its client's next request, which then fails.</summary>
+    /// <summary>HTTP/1.1 has no GOAWAY. Closing an idle connection may cross its client's next request, which then fails.</summary>
     public static void AnnounceClose(HttpContext http)
     {
         if (HttpProtocol.IsHttp11(http.Request.Protocol) && http.Request.Headers.Upgrade.Count == 0)
