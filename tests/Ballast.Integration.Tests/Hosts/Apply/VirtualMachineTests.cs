@@ -131,7 +131,8 @@ public sealed class VirtualMachineTests
     private static async Task CloneAsync(SshDatacenter laptop, DebianMachine original, DebianMachine clone)
     {
         await original.MustAsync(
-            "cd /; tar -cf /srv/disk.tar opt usr/bin/ballast etc/kubernetes etc/systemd/system var/lib/kubelet var/lib/etcd || [ $? = 1 ]"
+            "cd /; tar -cf /srv/disk.tar opt usr/bin/ballast etc/alternatives etc/kubernetes etc/systemd/system"
+                + " var/lib/kubelet var/lib/etcd || [ $? = 1 ]"
         );
         await laptop.MustAsync($"mv {original.PathOf("/srv/disk.tar")} {clone.PathOf("/srv")}");
         await clone.MustAsync("tar -xf /srv/disk.tar -C /; systemctl daemon-reload; ballast install-packages nftables conntrack");
