@@ -18,6 +18,13 @@ public static class UnixSocket
                     await connection.ConnectAsync(socket, cancel);
                     return new NetworkStream(connection, ownsSocket: true);
                 }
+                catch (SocketException e)
+                {
+                    connection.Dispose();
+                    // That is how .NET reports a missing file.
+                    var isMissing = e.SocketErrorCode == SocketError.AddressNotAvailable;
+                    throw new DialException($"dial unix {socket}: {(isMissing ? "no such file or directory" : e.Message)}");
+                }
                 catch
                 {
                     connection.Dispose();
@@ -25,4 +32,9 @@ public static class UnixSocket
                 }
             },
         }.CreateHandler();
+
+    /// <summary>Why a request did not reach its socket, or null if it did. The failure's own message names the URL's host.</summary>
+    public static string? DialError(Exception failure) => (failure.GetBaseException() as DialException)?.Message;
+
+    private sealed class DialException(string message) : IOException(message);
 }

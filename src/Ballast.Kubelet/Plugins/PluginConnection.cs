@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Serving;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Volumes;
@@ -37,7 +38,7 @@ internal sealed class PluginConnection : IDisposable
         catch (RpcException e)
         {
             cancel.ThrowIfCancellationRequested();
-            throw new RuntimeException($"rpc error: code = {e.StatusCode} desc = {e.Status.Detail}", e);
+            throw new RuntimeException($"rpc error: code = {e.StatusCode} desc = {UnixSocket.DialError(e) ?? e.Status.Detail}", e);
         }
     }
 

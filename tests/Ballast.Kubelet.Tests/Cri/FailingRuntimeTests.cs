@@ -1,3 +1,4 @@
+using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Testing;
 using Grpc.Core;
@@ -28,6 +29,19 @@ public sealed class FailingRuntimeTests : KubeletOnFakeCri
         await UntilNodeAsync(node => node.Conditions.Any(c => c is { Type: "PodSyncFailing", Status: "True" }));
         released.Set();
         await Until("default", "pod", IsReady, "its start");
+    }
+
+    [Fact]
+    public async Task A_missing_socket_is_named()
+    {
+        using var connection = new CriConnection(Folder["missing.sock"]);
+
+        var outage = await Assert.ThrowsAsync<RuntimeException>(() =>
+            connection.Runtime.VersionAsync(new(), cancellationToken: Cancel).Answer(Cancel)
+        );
+
+        Assert.True(outage.IsOutage);
+        Assert.Equal($"the container runtime does not answer: dial unix {connection.Socket}: no such file or directory", outage.Message);
     }
 
     [Fact]

@@ -112,7 +112,8 @@ internal sealed class KmsConnection : IDisposable
         catch (RpcException failure)
         {
             _metrics.Called(method, timeout.IsCancellationRequested ? StatusCode.DeadlineExceeded : failure.StatusCode, started);
-            throw Failure(timeout.IsCancellationRequested ? $"no answer within {_plugin.Timeout.TotalSeconds} s" : failure.Status.Detail);
+            var reason = UnixSocket.DialError(failure) ?? failure.Status.Detail;
+            throw Failure(timeout.IsCancellationRequested ? $"no answer within {_plugin.Timeout.TotalSeconds} s" : reason);
         }
     }
 }

@@ -81,12 +81,10 @@ internal static class CriAnswers
             }
             catch (RpcException e)
             {
-                throw new RuntimeException(
-                    e.StatusCode == StatusCode.Unavailable ? $"the container runtime does not answer: {e.Status.Detail}" : e.Status.Detail,
-                    e
-                )
+                var (isOutage, reason) = (e.StatusCode == StatusCode.Unavailable, UnixSocket.DialError(e) ?? e.Status.Detail);
+                throw new RuntimeException(isOutage ? $"the container runtime does not answer: {reason}" : reason, e)
                 {
-                    IsOutage = e.StatusCode == StatusCode.Unavailable,
+                    IsOutage = isOutage,
                 };
             }
         }
