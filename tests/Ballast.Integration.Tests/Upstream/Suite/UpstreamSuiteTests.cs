@@ -40,6 +40,11 @@ public sealed class UpstreamSuiteTests(ITestOutputHelper output)
         var root = Path.GetFullPath("../../..", TestCluster.Program);
         var results = Path.Combine(root, "out/upstream-suite", part);
         await using var cluster = await MachineCluster.CreateAsync([images]);
+        // The suite expects a volume to go with its claim, and not a day later.
+        await cluster.PatchAsync(
+            "/apis/storage.k8s.io/v1/storageclasses/local-path",
+            """{"metadata": {"annotations": {"local-path.ballast.dev/keep-deleted": null}}}"""
+        );
 
         var run = await Shell.RunAsync(
             "nsenter",
