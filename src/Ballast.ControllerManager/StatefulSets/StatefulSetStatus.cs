@@ -34,7 +34,9 @@ internal static class StatefulSetStatus
             UpdateRevision = update,
             CollisionCount = set.Status?.CollisionCount ?? 0,
         };
-        var isComplete = status.UpdatedReplicas == set.Size && status.ReadyReplicas == set.Size && status.Replicas == set.Size;
+        // A surplus pod does not stand in for a missing one, which the partition may hold at the current revision.
+        var hasSurplus = pods.Exists(p => !set.Wants(set.OrdinalOf(p)!.Value));
+        var isComplete = !hasSurplus && status.UpdatedReplicas == set.Size && status.ReadyReplicas == set.Size;
         var advances = set.Spec.UpdateStrategy?.Type != "OnDelete" || version.Minor >= 37;
         return isComplete && advances ? status with { CurrentRevision = update, CurrentReplicas = status.UpdatedReplicas } : status;
     }

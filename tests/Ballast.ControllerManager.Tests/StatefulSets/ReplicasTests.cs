@@ -106,6 +106,15 @@ public sealed class ReplicasTests
         Assert.Equal(current, StatefulSetStatus.Of(set, [Pod("0 ready")], "old", "new", Now, version).CurrentRevision);
     }
 
+    [Theory]
+    [InlineData("0 ready", "new")]
+    [InlineData("1 ready", "old")]
+    public void A_surplus_pod_does_not_complete_a_rollout_for_a_missing_one(string pod, string current)
+    {
+        var (set, version) = (Make.StatefulSet("web", 1), ComponentBase.KubernetesVersion.Find(37)!);
+        Assert.Equal(current, StatefulSetStatus.Of(set, [Pod(pod)], "old", "new", Now, version).CurrentRevision);
+    }
+
     [Fact]
     public void A_new_start_makes_the_new_ones_first_and_then_lets_the_old_ones_go()
     {

@@ -1,5 +1,8 @@
 using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Ballast.ApiMachinery.Objects;
 using Ballast.Testing.Commands;
 
 namespace Ballast.ControllerManager.Tests.Twins;
@@ -39,6 +42,18 @@ internal sealed class AcceptedDifferences(IEnumerable<string> patterns)
     {
         var version = await new ProcessStartInfo(program, "--version").RunAsync();
         return new(version.Output.Contains("v1.34.", StringComparison.Ordinal) ? [.. Always, .. In134] : Always);
+    }
+
+    /// <summary>
+    /// Upstream lets a StatefulSet's surplus pod complete a rollout for a missing one, unless its next sync reads a stale status.
+    /// The twins then make different pods, so there is nothing more to compare.
+    /// </summary>
+    public static bool EndAHistory(List<string> lines, IEnumerable<JsonObject> objects)
+    {
+        var of = objects.ToLookup(o => (string?)o["kind"]);
+        return lines.Exists(line => line.Contains(".status.currentRevision=", StringComparison.Ordinal))
+            && (int?)of["statefulsets"].SingleOrDefault()?["spec"]!["replicas"] is { } replicas
+            && of["pods"].Any(pod => int.Parse(pod.Name.Split('-')[^1], CultureInfo.InvariantCulture) >= replicas);
     }
 
     public bool Covers(string line) => _lines.IsMatch(line);

@@ -71,7 +71,8 @@ public sealed class TwinTests
             await Task.WhenAll(moves.SelectMany(move => new[] { move(ours), move(theirs) }));
             foreach (var (history, lines) in await SettleAsync(histories, ours, theirs, accepted))
             {
-                failures.Add($"{history}\n{string.Join('\n', lines)}");
+                if (!AcceptedDifferences.EndAHistory(lines, theirs.Objects[history.Namespace]))
+                    failures.Add($"{history}\n{string.Join('\n', lines)}");
                 histories.Remove(history);
             }
         }
