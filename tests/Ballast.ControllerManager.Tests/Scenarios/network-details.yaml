@@ -139,6 +139,7 @@ A Service finds the named port of a sidecar:
   - create pods/web:
       metadata: {labels: {app: web}}
       spec:
+        nodeName: a
         containers: [name: app]
         initContainers: [{name: side, image: app, restartPolicy: Always, ports: [{name: side, containerPort: 81}]}]
   - patch pods/web/status: {status: {podIP: 10.1.0.5}}
