@@ -18,13 +18,6 @@ public static class UnixSocket
                     await connection.ConnectAsync(socket, cancel);
                     return new NetworkStream(connection, ownsSocket: true);
                 }
-                catch (SocketException e)
-                {
-                    connection.Dispose();
-                    // That is how .NET reports a missing file.
-                    var isMissing = e.SocketErrorCode == SocketError.AddressNotAvailable;
-                    throw new DialException($"dial unix {socket}: {(isMissing ? "no such file or directory" : e.Message)}");
-                }
                 catch
                 {
                     connection.Dispose();
@@ -33,8 +26,30 @@ public static class UnixSocket
             },
         }.CreateHandler();
 
-    /// <summary>Why a request did not reach its socket, or null if it did. The failure's own message names the URL's host.</summary>
-    public static string? DialError(Exception failure) => (failure.GetBaseException() as DialException)?.Message;
+    /// <summary>The same for a gRPC channel. A call that cannot connect names the socket, and not the host of the channel's URL.</summary>
+    /// <param name="name">For messages, if the socket is reached by another path than people know.</param>
+    public static HttpMessageHandler GrpcHandlerFor(UnixDomainSocketEndPoint socket, string? name = null) =>
+        new DialErrorHandler(name ?? socket.ToString()) { InnerHandler = HandlerFor(socket) };
 
-    private sealed class DialException(string message) : IOException(message);
+    /// <summary>Answers with only a status, as a gRPC proxy does. The client reports that as it is, for every kind of call.</summary>
+    private sealed class DialErrorHandler(string name) : DelegatingHandler
+    {
+        private const string Unavailable = "14";
+
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            try
+            {
+                return await base.SendAsync(request, cancellationToken);
+            }
+            catch (HttpRequestException e)
+                when (e is { HttpRequestError: HttpRequestError.ConnectionError, InnerException: SocketException cause })
+            {
+                // That is how .NET reports a missing file.
+                var reason = cause.SocketErrorCode == SocketError.AddressNotAvailable ? "no such file or directory" : cause.Message;
+                var message = Uri.EscapeDataString($"dial unix {name}: {reason}");
+                return new() { Headers = { { "grpc-status", Unavailable }, { "grpc-message", message } } };
+            }
+        }
+    }
 }

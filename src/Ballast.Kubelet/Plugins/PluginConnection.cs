@@ -1,4 +1,3 @@
-using Ballast.ComponentBase.Serving;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Cri;
 using Ballast.Kubelet.Volumes;
@@ -16,7 +15,7 @@ internal sealed class PluginConnection : IDisposable
     public PluginConnection(string socket)
     {
         _socket = PathHandle.Open(socket);
-        Channel = CriConnection.ChannelTo(_socket.Path);
+        Channel = CriConnection.ChannelTo(_socket.Path, name: socket);
     }
 
     public GrpcChannel Channel { get; }
@@ -38,7 +37,7 @@ internal sealed class PluginConnection : IDisposable
         catch (RpcException e)
         {
             cancel.ThrowIfCancellationRequested();
-            throw new RuntimeException($"rpc error: code = {e.StatusCode} desc = {UnixSocket.DialError(e) ?? e.Status.Detail}", e);
+            throw new RuntimeException($"rpc error: code = {e.StatusCode} desc = {e.Status.Detail}", e);
         }
     }
 

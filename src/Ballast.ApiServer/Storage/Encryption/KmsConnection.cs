@@ -30,7 +30,7 @@ internal sealed class KmsConnection : IDisposable
             "http://localhost",
             new()
             {
-                HttpHandler = UnixSocket.HandlerFor(SocketOf(plugin.Endpoint)!),
+                HttpHandler = UnixSocket.GrpcHandlerFor(SocketOf(plugin.Endpoint)!),
                 DisposeHttpClient = true,
                 MaxReceiveMessageSize = LargestAnswer,
             }
@@ -112,8 +112,7 @@ internal sealed class KmsConnection : IDisposable
         catch (RpcException failure)
         {
             _metrics.Called(method, timeout.IsCancellationRequested ? StatusCode.DeadlineExceeded : failure.StatusCode, started);
-            var reason = UnixSocket.DialError(failure) ?? failure.Status.Detail;
-            throw Failure(timeout.IsCancellationRequested ? $"no answer within {_plugin.Timeout.TotalSeconds} s" : reason);
+            throw Failure(timeout.IsCancellationRequested ? $"no answer within {_plugin.Timeout.TotalSeconds} s" : failure.Status.Detail);
         }
     }
 }

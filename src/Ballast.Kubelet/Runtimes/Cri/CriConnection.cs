@@ -36,12 +36,12 @@ internal sealed class CriConnection : IDisposable
     public ChannelBase Channel => _channel;
 
     /// <summary>A gRPC channel to the Unix socket at this path.</summary>
-    public static GrpcChannel ChannelTo(string socket) =>
+    public static GrpcChannel ChannelTo(string socket, string? name = null) =>
         GrpcChannel.ForAddress(
             "http://localhost",
             new GrpcChannelOptions
             {
-                HttpHandler = UnixSocket.HandlerFor(new UnixDomainSocketEndPoint(socket)),
+                HttpHandler = UnixSocket.GrpcHandlerFor(new UnixDomainSocketEndPoint(socket), name),
                 DisposeHttpClient = true,
                 MaxReceiveMessageSize = LargestMessage,
             }
@@ -81,10 +81,12 @@ internal static class CriAnswers
             }
             catch (RpcException e)
             {
-                var (isOutage, reason) = (e.StatusCode == StatusCode.Unavailable, UnixSocket.DialError(e) ?? e.Status.Detail);
-                throw new RuntimeException(isOutage ? $"the container runtime does not answer: {reason}" : reason, e)
+                throw new RuntimeException(
+                    e.StatusCode == StatusCode.Unavailable ? $"the container runtime does not answer: {e.Status.Detail}" : e.Status.Detail,
+                    e
+                )
                 {
-                    IsOutage = isOutage,
+                    IsOutage = e.StatusCode == StatusCode.Unavailable,
                 };
             }
         }

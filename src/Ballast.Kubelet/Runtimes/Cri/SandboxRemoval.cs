@@ -29,7 +29,6 @@ public sealed class SandboxRemoval
 
     internal static async Task<IReadOnlyList<string>> RunAsync(string socket, string cniResults, CancellationToken cancel)
     {
-        // gRPC would say "Cannot assign requested address (localhost:80)".
         if (!File.Exists(socket))
             throw new UsageException("the container runtime does not run: its socket is missing");
         using var connection = new CriConnection(socket);
