@@ -47,8 +47,8 @@ public sealed record ObjectCheck(string ApiVersion, string Kind, string Conditio
     internal static ObjectCheck From(ConfigurationField entry)
     {
         entry["namespace"].Check(name => NameRules.DnsLabel(name));
-        entry["selector"].Check(SelectorErrors);
-        entry["condition"].Check(ConditionErrors);
+        entry["selector"].Negatable().Check(SelectorErrors);
+        entry["condition"].Negatable().Check(ConditionErrors);
         var check = new ObjectCheck(
             entry["apiVersion"].Required("longhorn.io/v1beta2"),
             entry["kind"].Required("Volume"),

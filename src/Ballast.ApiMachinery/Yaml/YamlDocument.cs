@@ -64,6 +64,9 @@ public sealed record YamlSource(long Line)
     /// <summary>A scalar before it got its type: <c>1.10</c>, <c>0644</c>, <c>no</c>.</summary>
     public string? Text { get; init; }
 
+    /// <summary>An unquoted scalar after a tag that means nothing here, as in <c>! ready</c>. It was probably meant as text.</summary>
+    public bool HasStrayTag { get; init; }
+
     public IReadOnlyDictionary<string, YamlSource>? Fields { get; init; }
 
     public IReadOnlyList<YamlSource>? Items { get; init; }

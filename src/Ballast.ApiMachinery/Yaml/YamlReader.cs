@@ -92,13 +92,16 @@ internal sealed class YamlReader
     {
         try
         {
-            return new(YamlScalar.Resolve(scalar), _keepsSources ? new(scalar.Start.Line) { Text = scalar.Value } : Nowhere);
+            return new(YamlScalar.Resolve(scalar), _keepsSources ? SourceOf(scalar) : Nowhere);
         }
         catch (NotSupportedException notJson)
         {
             throw new YamlSyntaxException(scalar.Start.Line, notJson.Message);
         }
     }
+
+    private static YamlSource SourceOf(Scalar scalar) =>
+        new(scalar.Start.Line) { Text = scalar.Value, HasStrayTag = scalar is { Style: ScalarStyle.Plain, Tag.IsLocal: true } };
 
     private Node ReadList(SequenceStart start, int depth)
     {

@@ -12,6 +12,7 @@ namespace Ballast.ComponentBase.Configuration;
 public sealed class ConfigurationField
 {
     private const int MostFieldsListed = 24;
+    private const string StrayTag = "begins with !, which YAML drops as a tag: put the value in quotes";
 
     private readonly YamlSource _source;
     private readonly ConfigurationField? _parent;
@@ -165,6 +166,14 @@ public sealed class ConfigurationField
     /// <summary>Whether it is absent, empty, <c>0s</c>, or one of <paramref name="defaults"/>; without any, also 0 and false.</summary>
     public bool IsDefault(params IReadOnlyList<string> defaults) => TypedValues.IsDefault(Value, defaults);
 
+    /// <summary>For text in which <c>!</c> means "not". If YAML has dropped that sign, it is a problem, and not only a warning.</summary>
+    public ConfigurationField Negatable()
+    {
+        if (_source.HasStrayTag)
+            Mistyped(StrayTag);
+        return this;
+    }
+
     /// <summary>Lets fields pass, here and below, that nobody asks for: they are for other programs.</summary>
     public ConfigurationField AllowUnknownFields()
     {
@@ -212,6 +221,8 @@ public sealed class ConfigurationField
     {
         if (IsMuted)
             return;
+        if (_source.HasStrayTag)
+            Warn(StrayTag);
         if (_source.Replaces is { } earlier)
             (File.AllowsRepeatedKeys ? (Action<string>)Warn : Refuse)($"is also set in line {earlier}: remove one of the two");
         foreach (var (name, value) in Value as JsonObject ?? [])

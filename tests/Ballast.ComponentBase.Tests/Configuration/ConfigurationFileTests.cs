@@ -67,6 +67,23 @@ public sealed class ConfigurationFileTests : IDisposable
     public void Another_document_is_one_problem(string text, string expected) =>
         Assert.Equal($"f.yaml, {expected}", Assert.Throws<UsageException>(() => Read(text)).Message);
 
+    [Theory]
+    [InlineData("name: ! a", "name")]
+    [InlineData("name: !secret", "name")]
+    [InlineData("names: [a, !b c]", "names[1]")]
+    [InlineData("name: '! a'", null)]
+    [InlineData("name: ! 'a'", null)]
+    [InlineData("name: !!str 1", null)]
+    public void Text_that_YAML_takes_for_a_tag_gets_a_warning(string text, string? field)
+    {
+        var file = ConfigurationFile.Parse(Head + text, "f");
+        Read(file);
+        Assert.Equal(
+            field is null ? [] : [$"f, line 3: {field}: begins with !, which YAML drops as a tag: put the value in quotes"],
+            file.Warnings
+        );
+    }
+
     [Fact]
     public void All_problems_come_at_once_and_none_follows_from_another()
     {
