@@ -72,9 +72,9 @@ public sealed class PatchCasesTests
     {
         await _machine.MustAsync("cd /usr/bin; cp containerd containerd.new; mv containerd.new containerd");
         Assert.Contains("reboot for the replaced /usr/bin/containerd", await PatchAsync(), StringComparison.Ordinal);
-        // Never installed: the runtime of .NET needs the real one.
-        await _machine.MustAsync($"{Repository}cp Packages before; offer libstdc++6 99");
-        Assert.Contains("reboot for libstdc++6", await PatchAsync(), StringComparison.Ordinal);
+        // Never installed: OpenSSL needs the real one, so both kinds of build map it.
+        await _machine.MustAsync($"{Repository}cp Packages before; offer libzstd1 99");
+        Assert.Contains("reboot for libzstd1", await PatchAsync(), StringComparison.Ordinal);
         await _machine.MustAsync("cd /srv/updates; cat before >Packages");
     }
 
