@@ -11,13 +11,13 @@ public sealed partial class ReleaseGateTests
         echo '<Version>1.2.0</Version>' >Directory.Build.props
         cat >eng/test <<'END'
         #!/bin/sh
-        mkdir -p out/tests; echo "ran $*; 99 passed, 0 failed"
+        mkdir -p out/tests; echo "ran $* on ${BALLAST_PACKAGE:-the checkout}; 99 passed, 0 failed"
         echo "<assemblies><assembly errors=\"0\" failed=\"$2\" passed=\"$1\" skipped=\"$3\"/></assemblies>" >out/tests/a.xml; exit $4
         END
         chmod +x eng/test
-        printf 'old tests 1 0 0 0\ndone tests 2 0 0 0\nbad tests 3\n  1 0 1\nskips tests 4 0 1 0\ncrash tests 5 0 0 1\n' >eng/release-shards
+        printf 'old checkout 1 0 0 0\ndone tests 2 0 0 0\nbad tests 3\n  1 0 1\nskips tests 4 0 1 0\ncrash tests 5 0 0 1\n' >eng/release-shards
         printf '| `%s` | %s | %s | | |\n' old passed 1.1.0 done passed 1.2.0 bad - - skips - - crash - - >docs/internals/release-gate.md
-        export GIT_CONFIG_GLOBAL=/dev/null; unset $(git rev-parse --local-env-vars)
+        export GIT_CONFIG_GLOBAL=/dev/null; unset BALLAST_PACKAGE $(git rev-parse --local-env-vars)
         git init -qb main; git add -A; git -c user.name=test -c user.email=test@example.com commit -qm all
 
         """;
@@ -42,6 +42,8 @@ public sealed partial class ReleaseGateTests
 
     [Theory]
     [InlineData("eng/release done", "ran 2 0 0 0", 0)]
+    [InlineData("BALLAST_PACKAGE=/a.deb eng/release old", "on the checkout; 99 passed, 0 failed\nold: passed: 1. ", 0)]
+    [InlineData("BALLAST_PACKAGE=/a.deb eng/release old done", "ran 2 0 0 0 on /a.deb", 0)]
     [InlineData("eng/release skips", "unproven", 1)]
     [InlineData("eng/release --allow-unproven skips", "unproven", 0)]
     [InlineData("eng/release --allow-unproven bad", "failed", 1)]
