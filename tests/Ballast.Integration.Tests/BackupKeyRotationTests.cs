@@ -34,7 +34,7 @@ public sealed class BackupKeyRotationTests
         var next = Keys()[^1];
         Assert.Equal([Old, next], Keys());
         Assert.Matches("backups' key", await RunAsync("status", code: 3));
-        await cluster.BallastKilledAfterAsync(TimeSpan.FromSeconds(1 + Random.Shared.Next(4)), "keys", "rotate", "backups");
+        await cluster.BallastKilledAtWriteAsync(TestCluster.ThreeControlPlanes, ["backup/key"], "keys", "rotate", "backups");
         Assert.Matches("Keep all its lines", await RunAsync("keys rotate backups"));
         await cluster.KubectlAsync("delete", "configmap", "early");
         await RunAsync($"etcd snapshot schedule --key {oldKey}");

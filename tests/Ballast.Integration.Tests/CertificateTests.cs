@@ -114,7 +114,7 @@ public sealed class CaRotationTests
         await using var load = FollowingLoad.Start(cluster.Kubeconfig);
         await TestCluster.EventuallyAsync(() => Task.FromResult(load.Answered > 20), TimeSpan.FromSeconds(20), "the load runs");
 
-        await cluster.BallastKilledAfterAsync(TimeSpan.FromSeconds(5 + Random.Shared.Next(40)), "certs", "rotate-ca");
+        await cluster.BallastKilledAtWriteAsync(TestCluster.ThreeControlPlanes, ["pki/ca.crt", "pki/apiserver.crt"], "certs", "rotate-ca");
         var over = await cluster.BallastAsync(TimeSpan.FromMinutes(6), "certs", "rotate-ca");
         over.MustSucceed();
         var rotated = load.Answered;

@@ -29,8 +29,7 @@ public sealed class EtcdHostCareTests(ITestOutputHelper output)
         async Task ChangeAsync(string file, params string[] command)
         {
             var before = Read(file);
-            var begun = TestCluster.EventuallyAsync(() => Task.FromResult(!Read(file).SequenceEqual(before)), Timeout, $"{file} changes");
-            Assert.True(await cluster.BallastKilledWhenAsync(begun, command));
+            await cluster.BallastKilledAtWriteAsync(Hosts, [file], command);
             (await cluster.BallastAsync(Timeout, command)).MustSucceed();
             Assert.Empty(Read(file).Intersect(before));
         }

@@ -42,7 +42,14 @@ public sealed class KeyRotationTests
             before = $"{JsonNode.Parse(await cluster.KubectlAsync("get", "--raw", "/api/v1/secrets"))!["metadata"]!["resourceVersion"]}";
             await cluster.KubectlAsync("delete", "secret", "deleted");
 
-            await cluster.BallastKilledAfterAsync(TimeSpan.FromSeconds(5 + Random.Shared.Next(20)), "keys", "rotate", "secrets", "--yes");
+            await cluster.BallastKilledAtWriteAsync(
+                TestCluster.ThreeControlPlanes,
+                ["pki/encryption.yaml"],
+                "keys",
+                "rotate",
+                "secrets",
+                "--yes"
+            );
             await RunAsync(cluster, "keys rotate secrets --yes");
 
             Assert.NotEqual(OnlyKeyOf(first), OnlyKeyOf(await SnapshotAsync(cluster, "second.db")));
@@ -71,8 +78,9 @@ public sealed class KeyRotationTests
 
         await using (var load = FollowingLoad.Start(cluster.Kubeconfig))
         {
-            await cluster.BallastKilledAfterAsync(
-                TimeSpan.FromSeconds(5 + Random.Shared.Next(40)),
+            await cluster.BallastKilledAtWriteAsync(
+                TestCluster.ThreeControlPlanes,
+                ["pki/sa.pub", "pki/sa.key"],
                 "keys",
                 "rotate",
                 "service-accounts",

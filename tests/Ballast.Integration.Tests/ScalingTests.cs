@@ -40,8 +40,9 @@ public sealed class ScalingTests
         await using var load = SteadyLoad.Start(cluster.Kubeconfig);
         await using var history = RegisterHistory.Start(cluster.Kubeconfig);
 
-        await cluster.BallastKilledAfterAsync(
-            TimeSpan.FromSeconds(4 + Random.Shared.Next(10)),
+        await cluster.BallastKilledAtWriteAsync(
+            ["control-plane-2", "control-plane-3"],
+            ["pki/ca.crt", "manifests/etcd.yaml"],
             "up",
             "--control-planes",
             "3",

@@ -40,8 +40,9 @@ public sealed class UpgradeTests
         );
 
         // Killed in the middle, the same command goes on; hosts that are done are left alone.
-        await cluster.BallastKilledAfterAsync(
-            TimeSpan.FromSeconds(4 + Random.Shared.Next(8)),
+        await cluster.BallastKilledAtWriteAsync(
+            ControlPlanes,
+            ["manifests/kube-apiserver.yaml"],
             "upgrade",
             "apply",
             "--yes",

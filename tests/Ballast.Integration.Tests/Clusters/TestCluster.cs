@@ -93,16 +93,18 @@ public sealed class TestCluster : IAsyncDisposable
     public Task<ShellResult> OwnBuildAsync(TimeSpan limit, params string[] arguments) =>
         Shell.RunAsync(_program, [.. arguments, .. Selection], limit: limit);
 
-    /// <summary>Starts a command and kills it (SIGKILL) when the time is over.</summary>
-    public async Task BallastKilledAfterAsync(TimeSpan time, params string[] arguments)
+    /// <summary>Starts a command, and kills it once it has written a file. A time would be its middle only at one speed.</summary>
+    /// <param name="hosts">The seed chooses one.</param>
+    /// <param name="files">Below <c>/etc/kubernetes</c>. The seed chooses one.</param>
+    public async Task BallastKilledAtWriteAsync(string[] hosts, string[] files, params string[] arguments)
     {
-        var killed = await Shell.RunAsync(
-            "timeout",
-            ["--signal=KILL", time.TotalSeconds.ToString(CultureInfo.InvariantCulture), Program, .. arguments, .. Selection],
-            limit: time + TimeSpan.FromSeconds(20)
-        );
-        if (killed.Code == 0)
-            throw new InvalidOperationException($"it was over before it was killed:\n{killed.Error}");
+        var random = new Random(Seed.OfThisRun());
+        var file = Path.Combine(HostFolder(hosts[random.Next(hosts.Length)]), "etc/kubernetes", files[random.Next(files.Length)]);
+        var before = Read();
+        var written = EventuallyAsync(() => Task.FromResult(Read() != before), TimeSpan.FromMinutes(3), $"{file} changes");
+        Assert.True(await BallastKilledWhenAsync(written, arguments), $"it was over before it was killed for {file}");
+
+        string? Read() => File.Exists(file) ? File.ReadAllText(file) : null;
     }
 
     /// <summary>Starts a command and kills it (SIGKILL) at the moment that is given. False where it had ended before, and not been
@@ -246,6 +248,8 @@ public sealed class TestCluster : IAsyncDisposable
 
     private static string Patiently(string seconds) =>
         $"{Patience.Seconds(int.Parse(seconds, CultureInfo.InvariantCulture)).TotalSeconds:0}s";
+
+    public static string[] ThreeControlPlanes => ["control-plane-1", "control-plane-2", "control-plane-3"];
 
     public IReadOnlyList<string> Selection => ["--name", Name, "--data-dir", _folder];
 
