@@ -72,7 +72,7 @@ public sealed class UpgradeTests
         Assert.Empty((await cluster.StatusAsync())["problems"]!.AsArray());
     }
 
-    private static string[] ControlPlanes => ["control-plane-1", "control-plane-2", "control-plane-3"];
+    private static string[] ControlPlanes => TestCluster.ThreeControlPlanes;
 
     private static string Manifest(TestCluster cluster, string host, string component) =>
         File.ReadAllText(Path.Combine(cluster.HostFolder(host), $"etc/kubernetes/manifests/{component}.yaml"));
