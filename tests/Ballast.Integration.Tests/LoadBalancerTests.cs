@@ -1,4 +1,5 @@
 using Ballast.Admin.Hosts;
+using Ballast.ComponentBase.Linux;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests;
@@ -7,6 +8,20 @@ namespace Ballast.Integration.Tests;
 /// else's.</summary>
 public sealed class LoadBalancerTests
 {
+    [Fact]
+    public async Task Up_waits_for_the_balancer_of_each_host_and_names_one_that_stays_unready()
+    {
+        await using var cluster = await TestCluster.UpAsync("--control-planes", "1", "--workers", "1");
+        Assert.Empty((await cluster.StatusAsync())["problems"]!.AsArray());
+        var manifest = new HostPaths(cluster.HostFolder("worker-1")).Manifest("load-balancer");
+        var text = await File.ReadAllTextAsync(manifest, TestContext.Current.CancellationToken);
+        AtomicFile.Write(manifest, text.Replace("/readyz", "/missing", StringComparison.Ordinal), AtomicFile.Secret);
+
+        var up = await cluster.UpAgainAsync();
+
+        Assert.Contains("load-balancer@worker-1 is not ready", up.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     [Trait("Category", "Long")]
     public async Task Behind_HAProxy_hosts_do_not_need_the_front_and_it_can_be_changed_for_the_builtin_one()

@@ -12,7 +12,7 @@ namespace Ballast.Admin.Status;
 
 /// <summary>Asks each component itself. A process or a Ready mirror pod does not show that it works now.</summary>
 /// <param name="flags">What selects the cluster in a command.</param>
-internal sealed class ComponentReadiness(string flags, TimeProvider time)
+public sealed class ComponentReadiness(string flags, TimeProvider time)
 {
     private const string ApiServer = "kube-apiserver";
 

@@ -2,7 +2,9 @@ using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Setup;
+using Ballast.Admin.Status;
 using Ballast.Client;
+using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -15,7 +17,9 @@ namespace Ballast.Laboratory.Clusters;
 internal sealed class ClusterReadiness : IDisposable
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan UntilComponentsAnswer = TimeSpan.FromSeconds(15);
 
+    private readonly ClusterDirectory _directory;
     private readonly TimeProvider _time;
     private readonly HttpClient _http;
     private readonly HttpClient _fronts;
@@ -25,7 +29,7 @@ internal sealed class ClusterReadiness : IDisposable
 
     public ClusterReadiness(ClusterSpec spec, ClusterDirectory directory, TimeProvider time)
     {
-        (Spec, _time) = (spec, time);
+        (Spec, _directory, _time) = (spec, directory, time);
         var authority = directory.Paths(spec.ControlPlaneHosts.First()).Pki("ca.crt");
         (_http, _fronts) = (Readyz.TrustingClient(authority), Readyz.TrustingClient(authority));
         // The API servers' certificates lack the balancers' own addresses.
@@ -100,6 +104,28 @@ internal sealed class ClusterReadiness : IDisposable
             cancel
         );
         return $"{wanted.Length} Ready";
+    }
+
+    /// <summary>
+    /// Asks each component as <c>status</c> does. A mirror pod may be Ready from before a restart, and a host's balancer only becomes ready
+    /// with its next health check. The wait is short, because the user may have injected a fault.
+    /// </summary>
+    /// <returns>Those that are still not ready.</returns>
+    public async Task<IEnumerable<HostProblem>> ComponentsAsync(CancellationToken cancel)
+    {
+        var components = new ComponentReadiness(_directory.Flags, _time);
+        return (await Task.WhenAll(Spec.Hosts.Except(Spec.Fronts).Select(OfHostAsync))).SelectMany(problems => problems);
+
+        async Task<List<HostProblem>> OfHostAsync(ClusterHost host)
+        {
+            var poll = new Poll(PollEvery, UntilComponentsAnswer, _time);
+            while (true)
+            {
+                List<HostProblem> problems = [.. await components.OfHostAsync(host.Name, _directory.Paths(host), cancel)];
+                if (problems is [] || !await poll.NextAsync(cancel))
+                    return problems;
+            }
+        }
     }
 
     public void Dispose()

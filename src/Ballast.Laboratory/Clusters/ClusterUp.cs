@@ -93,6 +93,8 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             }
             await steps.RunAsync("Wait for the nodes", readiness.NodesAsync, deadline.Token);
             await steps.RunAsync("Wait for the control-plane pods", readiness.ControlPlanePodsAsync, deadline.Token);
+            foreach (var problem in await readiness.ComponentsAsync(cancel))
+                steps.Warn($"{problem}");
             if (spec.Front is null && !await readiness.EndpointAnswersAsync(cancel))
                 steps.Warn(
                     $"nothing answers at {spec.Endpoint} yet: forward it to {string.Join(", ", spec.ApiServers)}; ballast lb config "
