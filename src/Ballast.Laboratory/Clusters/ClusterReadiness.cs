@@ -110,8 +110,9 @@ internal sealed class ClusterReadiness : IDisposable
     /// Asks each component as <c>status</c> does. A mirror pod may be Ready from before a restart, and a host's balancer only becomes ready
     /// with its next health check. The wait is short, because the user may have injected a fault.
     /// </summary>
+    /// <param name="deadline">Ends the wait earlier, which is no failure.</param>
     /// <returns>Those that are still not ready.</returns>
-    public async Task<IEnumerable<HostProblem>> ComponentsAsync(CancellationToken cancel)
+    public async Task<IEnumerable<HostProblem>> ComponentsAsync(CancellationToken deadline, CancellationToken cancel)
     {
         var components = new ComponentReadiness(_directory.Flags, _time);
         return (await Task.WhenAll(Spec.Hosts.Except(Spec.Fronts).Select(OfHostAsync))).SelectMany(problems => problems);
@@ -122,7 +123,7 @@ internal sealed class ClusterReadiness : IDisposable
             while (true)
             {
                 List<HostProblem> problems = [.. await components.OfHostAsync(host.Name, _directory.Paths(host), cancel)];
-                if (problems is [] || !await poll.NextAsync(cancel))
+                if (problems is [] || deadline.IsCancellationRequested || !await poll.NextAsync(cancel))
                     return problems;
             }
         }

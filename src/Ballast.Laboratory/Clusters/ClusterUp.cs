@@ -92,9 +92,7 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
                 deadline.CancelAfter(wait);
             }
             await steps.RunAsync("Wait for the nodes", readiness.NodesAsync, deadline.Token);
-            await steps.RunAsync("Wait for the control-plane pods", readiness.ControlPlanePodsAsync, deadline.Token);
-            foreach (var problem in await readiness.ComponentsAsync(cancel))
-                steps.Warn($"{problem}");
+            await steps.RunAsync("Wait for the control-plane pods", PodsAsync, deadline.Token);
             if (spec.Front is null && !await readiness.EndpointAnswersAsync(cancel))
                 steps.Warn(
                     $"nothing answers at {spec.Endpoint} yet: forward it to {string.Join(", ", spec.ApiServers)}; ballast lb config "
@@ -114,6 +112,14 @@ public sealed class ClusterUp(ClusterDirectory directory, string program, ISteps
             await Apply(WithdrawAsync, cancel);
         // The plan may have changed the endpoint.
         return directory.Load();
+
+        async Task<string> PodsAsync(CancellationToken token)
+        {
+            var ready = await readiness.ControlPlanePodsAsync(token);
+            foreach (var problem in await readiness.ComponentsAsync(token, cancel))
+                steps.Warn($"{problem}");
+            return ready;
+        }
 
         // Left in the spec, a refused change would be carried out by the next up, even without the file.
         async Task WithdrawAsync()
