@@ -1,4 +1,5 @@
 using Etcdserverpb;
+using Grpc.Core;
 
 namespace Ballast.Etcd;
 
@@ -12,7 +13,11 @@ public sealed record EtcdMember(ulong Id, string Name, IReadOnlyList<string> Pee
 /// <summary>Cluster membership. Changes need a quorum and throw <see cref="EtcdException"/> with etcd's reason when refused.</summary>
 public interface IMembers
 {
+    /// <summary>One member's view. It needs no quorum, and may be stale: a member that is cut off or just removed answers too.</summary>
     Task<IReadOnlyList<EtcdMember>> ListAsync(CancellationToken cancel);
+
+    /// <summary>Includes every change that was committed before the call. It needs a quorum.</summary>
+    Task<IReadOnlyList<EtcdMember>> ListLinearizableAsync(CancellationToken cancel);
 
     /// <summary>Adds a member with a vote, at once.</summary>
     Task<EtcdMember> AddAsync(string peerUrl, CancellationToken cancel);
@@ -42,6 +47,9 @@ internal sealed class MemberCalls(Calls calls) : IMembers
             .ConfigureAwait(false);
         return [.. response.Members.Select(From)];
     }
+
+    public async Task<IReadOnlyList<EtcdMember>> ListLinearizableAsync(CancellationToken cancel) =>
+        [.. (await calls.ReadSoonAsync(CatchUpAndList, cancel).ConfigureAwait(false)).Members.Select(From)];
 
     public Task<EtcdMember> AddAsync(string peerUrl, CancellationToken cancel) => AddAsync(peerUrl, learner: false, cancel);
 
@@ -73,6 +81,20 @@ internal sealed class MemberCalls(Calls calls) : IMembers
             .WriteAsync((invoker, o) => new Cluster.ClusterClient(invoker).MemberAddAsync(request, o), cancel)
             .ConfigureAwait(false);
         return From(response.Member);
+    }
+
+    /// <summary>etcd 3.4 ignores the request's <c>linearizable</c>. A read on the same member waits for the same thing.</summary>
+    private static AsyncUnaryCall<MemberListResponse> CatchUpAndList(CallInvoker member, CallOptions options)
+    {
+        var read = new KV.KVClient(member).RangeAsync(KeyValueCalls.RevisionProbe, options);
+        return new(ListAfterReadAsync(), Task.FromResult(Metadata.Empty), read.GetStatus, read.GetTrailers, read.Dispose);
+
+        async Task<MemberListResponse> ListAfterReadAsync()
+        {
+            await read.ResponseAsync.ConfigureAwait(false);
+            using var list = new Cluster.ClusterClient(member).MemberListAsync(new MemberListRequest(), options);
+            return await list.ResponseAsync.ConfigureAwait(false);
+        }
     }
 
     private static EtcdMember From(Member member) =>

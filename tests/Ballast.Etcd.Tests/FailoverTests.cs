@@ -213,24 +213,23 @@ public sealed class FailoverTests
         // etcd refuses member changes until the new leader has been in touch with all for a while.
         await WhenAllowedAsync(async () =>
         {
-            if ((await client.Members.ListAsync(Cancel)).SingleOrDefault(m => m.Name == leader.Name) is { } old)
+            if ((await client.Members.ListLinearizableAsync(Cancel)).SingleOrDefault(m => m.Name == leader.Name) is { } old)
                 await client.Members.RemoveAsync(old.Id, Cancel);
         });
         EtcdMember learner = null!;
         await WhenAllowedAsync(async () =>
-            learner = (await client.Members.ListAsync(Cancel)).SingleOrDefault(m => m.PeerUrls.Contains("http://127.0.0.1:9"))
+            learner = (await client.Members.ListLinearizableAsync(Cancel)).SingleOrDefault(m => m.PeerUrls.Contains("http://127.0.0.1:9"))
                 ?? await client.Members.AddAsLearnerAsync("http://127.0.0.1:9", Cancel)
         );
         Assert.True(learner.IsLearner);
-        // Each member lists those it knows of, which may be a little behind.
-        await Eventually.TrueAsync(async () => (await client.Members.ListAsync(Cancel)).Count == 3, "three members");
+        Assert.Equal(3, (await client.Members.ListLinearizableAsync(Cancel)).Count);
         await Assert.ThrowsAsync<EtcdException>(() => client.Members.PromoteAsync(learner.Id, Cancel)); // it never caught up
         await WhenAllowedAsync(async () =>
         {
-            if ((await client.Members.ListAsync(Cancel)).Any(m => m.Id == learner.Id))
+            if ((await client.Members.ListLinearizableAsync(Cancel)).Any(m => m.Id == learner.Id))
                 await client.Members.RemoveAsync(learner.Id, Cancel);
         });
-        await Eventually.TrueAsync(async () => (await client.Members.ListAsync(Cancel)).Count == 2, "two members");
+        Assert.Equal(2, (await client.Members.ListLinearizableAsync(Cancel)).Count);
     }
 
     /// <summary>The removed member ends while it is asked: an answer may be lost, so each change looks first.</summary>

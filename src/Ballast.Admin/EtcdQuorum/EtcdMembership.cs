@@ -15,9 +15,24 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
     private const int AgreeingLists = 4;
 
     /// <summary>Queries all members in parallel. Unresponsive ones are listed with the error.</summary>
-    public async Task<IReadOnlyList<MemberStatus>> ListAsync(CancellationToken cancel)
+    public async Task<IReadOnlyList<MemberStatus>> ListAsync(CancellationToken cancel) =>
+        await DescribeAsync(await etcd.Members.ListAsync(cancel), cancel);
+
+    /// <summary>The list that decides a change. Without a quorum it is one member's view, and no change can be made meanwhile.</summary>
+    public async Task<IReadOnlyList<EtcdMember>> CurrentAsync(CancellationToken cancel)
     {
-        var members = await etcd.Members.ListAsync(cancel);
+        try
+        {
+            return await etcd.Members.ListLinearizableAsync(cancel);
+        }
+        catch (EtcdException)
+        {
+            return await etcd.Members.ListAsync(cancel);
+        }
+    }
+
+    private async Task<IReadOnlyList<MemberStatus>> DescribeAsync(IReadOnlyList<EtcdMember> members, CancellationToken cancel)
+    {
         var asked = await Task.WhenAll(members.Select(member => StatusAsync(member, cancel)));
         if (
             asked.All(m => m.Healthy)
@@ -45,7 +60,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
     public async Task<EtcdMember> AddAsync(string peerUrl, CancellationToken cancel) =>
         await OnceSettledAsync(
             async () =>
-                (await etcd.Members.ListAsync(cancel)).FirstOrDefault(m => m.PeerUrls.Contains(peerUrl))
+                (await CurrentAsync(cancel)).FirstOrDefault(m => m.PeerUrls.Contains(peerUrl))
                 ?? await etcd.Members.AddAsLearnerAsync(peerUrl, cancel),
             cancel
         );
@@ -55,7 +70,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
     public async Task PromoteAsync(ulong id, TimeSpan timeout, CancellationToken cancel)
     {
         var poll = new Poll(PollEvery, timeout, time);
-        while ((await etcd.Members.ListAsync(cancel)).Any(m => m.Id == id && m.IsLearner))
+        while (!(await CurrentAsync(cancel)).Any(m => m.Id == id && !m.IsLearner))
         {
             try
             {
@@ -93,7 +108,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
         await OnceSettledAsync(
             async () =>
             {
-                if ((await etcd.Members.ListAsync(cancel)).Any(m => m.Id == IdOf(member)))
+                if ((await CurrentAsync(cancel)).Any(m => m.Id == IdOf(member)))
                     await etcd.Members.RemoveAsync(IdOf(member), cancel);
                 return member;
             },
@@ -109,31 +124,45 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
         || e.Message.EndsWith("unhealthy cluster", StringComparison.Ordinal)
         || e.Message.Contains("already exist", StringComparison.Ordinal);
 
-    /// <summary>Like <see cref="ListAsync"/>, but waits out an election in progress, which leaves no leader for a second or two.</summary>
+    /// <summary>
+    /// Like <see cref="ListAsync"/>, but with the <see cref="CurrentAsync">current</see> members. It waits out an election in progress,
+    /// which leaves no leader for a second or two.
+    /// </summary>
     public async Task<IReadOnlyList<MemberStatus>> AfterElectionAsync(CancellationToken cancel)
     {
         for (var poll = new Poll(PollEvery, Election, time); ; )
         {
             var members = await ListAsync(cancel);
-            if (members.Any(m => m.Leader) || !await poll.NextAsync(cancel))
+            if (members.Any(m => m.Leader))
+                return await RefreshAsync(members, cancel);
+            if (!await poll.NextAsync(cancel))
                 return members;
         }
     }
 
+    /// <summary>Asks the members again only if the list was stale, because each dead one costs a timeout.</summary>
+    private async Task<IReadOnlyList<MemberStatus>> RefreshAsync(IReadOnlyList<MemberStatus> members, CancellationToken cancel)
+    {
+        var current = await CurrentAsync(cancel);
+        return current.Select(m => (m.Id, m.Name, m.IsLearner)).SequenceEqual(members.Select(m => (IdOf(m), m.Name, m.Learner)))
+            ? members
+            : await DescribeAsync(current, cancel);
+    }
+
     /// <summary>
-    /// Returns the members once the condition holds for several consecutive lists. etcd 3.4 answers from one member's view, which may be
-    /// stale.
+    /// Returns the members once the condition holds for several consecutive lists. Members answer in turn, so the next command, or a new
+    /// member's etcd, hears the same from any of them.
     /// </summary>
     public async Task<IReadOnlyList<EtcdMember>> AgreedAsync(Func<IReadOnlyList<EtcdMember>, bool> holds, CancellationToken cancel)
     {
         var poll = new Poll(PollEvery / 2, Settling, time);
         for (var inARow = 0; ; )
         {
-            var members = await etcd.Members.ListAsync(cancel);
+            var members = await CurrentAsync(cancel);
             inARow = holds(members) ? inARow + 1 : 0;
             if (inARow == AgreeingLists)
                 return members;
-            if (!await poll.NextAsync(cancel))
+            if (!await poll.NextAsync(cancel) && inARow == 0)
                 throw new ClusterException("the etcd members disagree about who is a member")
                 {
                     Hint = "compare them: ballast etcd health; then run the command again",
