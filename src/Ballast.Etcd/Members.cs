@@ -16,8 +16,11 @@ public interface IMembers
     /// <summary>One member's view. It needs no quorum, and may be stale: a member that is cut off or just removed answers too.</summary>
     Task<IReadOnlyList<EtcdMember>> ListAsync(CancellationToken cancel);
 
-    /// <summary>Includes every change that was committed before the call. It needs a quorum.</summary>
-    Task<IReadOnlyList<EtcdMember>> ListLinearizableAsync(CancellationToken cancel);
+    /// <summary>
+    /// The list that decides a change: linearizable while there is a quorum. Without one nothing can be changed, and after some seconds
+    /// this gives one member's view.
+    /// </summary>
+    Task<IReadOnlyList<EtcdMember>> ListCurrentAsync(CancellationToken cancel);
 
     /// <summary>Adds a member with a vote, at once.</summary>
     Task<EtcdMember> AddAsync(string peerUrl, CancellationToken cancel);
@@ -48,8 +51,17 @@ internal sealed class MemberCalls(Calls calls) : IMembers
         return [.. response.Members.Select(From)];
     }
 
-    public async Task<IReadOnlyList<EtcdMember>> ListLinearizableAsync(CancellationToken cancel) =>
-        [.. (await calls.ReadSoonAsync(CatchUpAndList, cancel).ConfigureAwait(false)).Members.Select(From)];
+    public async Task<IReadOnlyList<EtcdMember>> ListCurrentAsync(CancellationToken cancel)
+    {
+        try
+        {
+            return [.. (await calls.ReadSoonAsync(CatchUpAndList, cancel).ConfigureAwait(false)).Members.Select(From)];
+        }
+        catch (EtcdException)
+        {
+            return await ListAsync(cancel).ConfigureAwait(false);
+        }
+    }
 
     public Task<EtcdMember> AddAsync(string peerUrl, CancellationToken cancel) => AddAsync(peerUrl, learner: false, cancel);
 

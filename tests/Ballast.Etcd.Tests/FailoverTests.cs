@@ -213,23 +213,23 @@ public sealed class FailoverTests
         // etcd refuses member changes until the new leader has been in touch with all for a while.
         await WhenAllowedAsync(async () =>
         {
-            if ((await client.Members.ListLinearizableAsync(Cancel)).SingleOrDefault(m => m.Name == leader.Name) is { } old)
+            if ((await client.Members.ListCurrentAsync(Cancel)).SingleOrDefault(m => m.Name == leader.Name) is { } old)
                 await client.Members.RemoveAsync(old.Id, Cancel);
         });
         EtcdMember learner = null!;
         await WhenAllowedAsync(async () =>
-            learner = (await client.Members.ListLinearizableAsync(Cancel)).SingleOrDefault(m => m.PeerUrls.Contains("http://127.0.0.1:9"))
+            learner = (await client.Members.ListCurrentAsync(Cancel)).SingleOrDefault(m => m.PeerUrls.Contains("http://127.0.0.1:9"))
                 ?? await client.Members.AddAsLearnerAsync("http://127.0.0.1:9", Cancel)
         );
         Assert.True(learner.IsLearner);
-        Assert.Equal(3, (await client.Members.ListLinearizableAsync(Cancel)).Count);
+        Assert.Equal(3, (await client.Members.ListCurrentAsync(Cancel)).Count);
         await Assert.ThrowsAsync<EtcdException>(() => client.Members.PromoteAsync(learner.Id, Cancel)); // it never caught up
         await WhenAllowedAsync(async () =>
         {
-            if ((await client.Members.ListLinearizableAsync(Cancel)).Any(m => m.Id == learner.Id))
+            if ((await client.Members.ListCurrentAsync(Cancel)).Any(m => m.Id == learner.Id))
                 await client.Members.RemoveAsync(learner.Id, Cancel);
         });
-        Assert.Equal(2, (await client.Members.ListLinearizableAsync(Cancel)).Count);
+        Assert.Equal(2, (await client.Members.ListCurrentAsync(Cancel)).Count);
     }
 
     /// <summary>The removed member ends while it is asked: an answer may be lost, so each change looks first.</summary>

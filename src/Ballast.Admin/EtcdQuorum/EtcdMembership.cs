@@ -18,19 +18,6 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
     public async Task<IReadOnlyList<MemberStatus>> ListAsync(CancellationToken cancel) =>
         await DescribeAsync(await etcd.Members.ListAsync(cancel), cancel);
 
-    /// <summary>The list that decides a change. Without a quorum it is one member's view, and no change can be made meanwhile.</summary>
-    public async Task<IReadOnlyList<EtcdMember>> CurrentAsync(CancellationToken cancel)
-    {
-        try
-        {
-            return await etcd.Members.ListLinearizableAsync(cancel);
-        }
-        catch (EtcdException)
-        {
-            return await etcd.Members.ListAsync(cancel);
-        }
-    }
-
     private async Task<IReadOnlyList<MemberStatus>> DescribeAsync(IReadOnlyList<EtcdMember> members, CancellationToken cancel)
     {
         var asked = await Task.WhenAll(members.Select(member => StatusAsync(member, cancel)));
@@ -60,7 +47,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
     public async Task<EtcdMember> AddAsync(string peerUrl, CancellationToken cancel) =>
         await OnceSettledAsync(
             async () =>
-                (await CurrentAsync(cancel)).FirstOrDefault(m => m.PeerUrls.Contains(peerUrl))
+                (await etcd.Members.ListCurrentAsync(cancel)).FirstOrDefault(m => m.PeerUrls.Contains(peerUrl))
                 ?? await etcd.Members.AddAsLearnerAsync(peerUrl, cancel),
             cancel
         );
@@ -70,7 +57,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
     public async Task PromoteAsync(ulong id, TimeSpan timeout, CancellationToken cancel)
     {
         var poll = new Poll(PollEvery, timeout, time);
-        while (!(await CurrentAsync(cancel)).Any(m => m.Id == id && !m.IsLearner))
+        while (!(await etcd.Members.ListCurrentAsync(cancel)).Any(m => m.Id == id && !m.IsLearner))
         {
             try
             {
@@ -108,7 +95,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
         await OnceSettledAsync(
             async () =>
             {
-                if ((await CurrentAsync(cancel)).Any(m => m.Id == IdOf(member)))
+                if ((await etcd.Members.ListCurrentAsync(cancel)).Any(m => m.Id == IdOf(member)))
                     await etcd.Members.RemoveAsync(IdOf(member), cancel);
                 return member;
             },
@@ -125,7 +112,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
         || e.Message.Contains("already exist", StringComparison.Ordinal);
 
     /// <summary>
-    /// Like <see cref="ListAsync"/>, but with the <see cref="CurrentAsync">current</see> members. It waits out an election in progress,
+    /// Like <see cref="ListAsync"/>, but with the current members. It waits out an election in progress,
     /// which leaves no leader for a second or two.
     /// </summary>
     public async Task<IReadOnlyList<MemberStatus>> AfterElectionAsync(CancellationToken cancel)
@@ -143,7 +130,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
     /// <summary>Asks the members again only if the list was stale, because each dead one costs a timeout.</summary>
     private async Task<IReadOnlyList<MemberStatus>> RefreshAsync(IReadOnlyList<MemberStatus> members, CancellationToken cancel)
     {
-        var current = await CurrentAsync(cancel);
+        var current = await etcd.Members.ListCurrentAsync(cancel);
         return current.Select(m => (m.Id, m.Name, m.IsLearner)).SequenceEqual(members.Select(m => (IdOf(m), m.Name, m.Learner)))
             ? members
             : await DescribeAsync(current, cancel);
@@ -158,7 +145,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
         var poll = new Poll(PollEvery / 2, Settling, time);
         for (var inARow = 0; ; )
         {
-            var members = await CurrentAsync(cancel);
+            var members = await etcd.Members.ListCurrentAsync(cancel);
             inARow = holds(members) ? inARow + 1 : 0;
             if (inARow == AgreeingLists)
                 return members;

@@ -56,14 +56,14 @@ internal sealed class MemberJoin(EtcdClient etcd, Host host, EtcdManifestWriter 
             await WriteManifestAsync(member, cancel);
         await _membership.PromoteAsync(member.Id, poll.Remaining, cancel);
         await RequireRunningAsync(member, poll, cancel);
-        return (await _membership.CurrentAsync(cancel)).Count(m => !m.IsLearner);
+        return (await etcd.Members.ListCurrentAsync(cancel)).Count(m => !m.IsLearner);
     }
 
     /// <summary>A member and its data belong together. If only one of the two is left, the host starts anew.</summary>
     private async Task ClearAwayEarlierMemberAsync(CancellationToken cancel)
     {
         // In this order: a member has its data before it has its name.
-        var member = (await _membership.CurrentAsync(cancel)).FirstOrDefault(m => m.PeerUrls.Contains(_peerUrl));
+        var member = (await etcd.Members.ListCurrentAsync(cancel)).FirstOrDefault(m => m.PeerUrls.Contains(_peerUrl));
         if (member is { Name.Length: > 0 } && !_local.HasData)
         {
             await StopUnlessInQuorumAsync(cancel);

@@ -43,7 +43,7 @@ internal sealed class StaleMembers(EtcdClient etcd, ISteps steps, TimeProvider t
             var alive = false;
             for (var poll = new Poll(PollEvery, Watched, time); await poll.NextAsync(cancel); alive |= await IsAliveAsync(learner, cancel))
             {
-                if (!(await _membership.CurrentAsync(cancel)).Any(m => m.Id == EtcdMembership.IdOf(learner) && m.IsLearner))
+                if (!(await etcd.Members.ListCurrentAsync(cancel)).Any(m => m.Id == EtcdMembership.IdOf(learner) && m.IsLearner))
                     return;
             }
             if (alive)

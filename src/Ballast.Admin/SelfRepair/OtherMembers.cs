@@ -34,7 +34,7 @@ internal sealed record OtherMembers(EtcdClient Etcd, EtcdMember? Own, IReadOnlyL
                 Hint = "to join it: ballast etcd replace",
             };
         using var first = like.For(known.Select(member => member.Url));
-        var members = await first.Members.ListAsync(cancel);
+        var members = await first.Members.ListCurrentAsync(cancel);
         var own = members.FirstOrDefault(m => m.PeerUrls.Contains(ClusterEtcd.PeerUrlOf(host)));
         var voters = members.Where(m => !m.IsLearner).ToList();
         var healthy = await AskAsync(voters.Where(m => m.Id != own?.Id).SelectMany(m => m.ClientUrls.Take(1)));

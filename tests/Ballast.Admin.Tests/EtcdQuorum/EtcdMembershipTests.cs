@@ -38,7 +38,7 @@ public sealed class EtcdMembershipTests
         var added = await membership.AddAsync(peerUrl, Cancel);
         Assert.True(added.IsLearner);
         Assert.Equal(added.Id, (await membership.AddAsync(peerUrl, Cancel)).Id);
-        var listed = EtcdMembership.Find(await membership.ListAsync(Cancel), peerUrl);
+        var listed = EtcdMembership.Find(await membership.AfterElectionAsync(Cancel), peerUrl);
         Assert.Equal((true, false, "it has never started"), (listed.Learner, listed.Healthy, listed.Error));
         await membership.RemoveAsync(peerUrl, Cancel);
         Assert.Equal(3, (await membership.ListAsync(Cancel)).Count);

@@ -26,10 +26,10 @@ public sealed class StaleMembersTests
         using var partial = all.For([leader.ClientUrl]);
         var costly = await Assert.ThrowsAsync<ClusterException>(() => Stale(partial, 15).RemoveEmptiedAsync(id, Cancel));
         Assert.StartsWith("1 of 3 members are healthy and 2 are needed", costly.Message, StringComparison.Ordinal);
-        Assert.Equal(3, (await etcd.Members.ListAsync(Cancel)).Count);
+        Assert.Equal(3, (await etcd.Members.ListCurrentAsync(Cancel)).Count);
 
         await Stale(etcd, 15).RemoveEmptiedAsync(id, Cancel);
-        Assert.Equal(new[] { leader.Name, other.Name }.Order(), (await etcd.Members.ListAsync(Cancel)).Select(m => m.Name).Order());
+        Assert.Equal(new[] { leader.Name, other.Name }.Order(), (await etcd.Members.ListCurrentAsync(Cancel)).Select(m => m.Name).Order());
     }
 
     [Fact]
@@ -51,18 +51,20 @@ public sealed class StaleMembersTests
         using var etcd = cluster.CreateClient();
         await etcd.Members.AddAsLearnerAsync("http://127.0.0.1:1", Cancel);
         await Stale(etcd, 1).RemoveAbandonedLearnersAsync(Cancel);
-        Assert.Single(await etcd.Members.ListAsync(Cancel));
+        Assert.Single(await etcd.Members.ListCurrentAsync(Cancel));
 
         var id = await IdAsync(etcd, await cluster.AddLearnerAsync(Cancel));
         var refused = await Assert.ThrowsAsync<ClusterException>(() => Stale(etcd, 1).RemoveAbandonedLearnersAsync(Cancel));
         Assert.Contains($"({id}) runs, but its join was not finished", refused.Message, StringComparison.Ordinal);
         Assert.EndsWith($"ballast etcd member remove {id}", refused.Hint, StringComparison.Ordinal);
-        Assert.Equal(2, (await etcd.Members.ListAsync(Cancel)).Count);
+        Assert.Equal(2, (await etcd.Members.ListCurrentAsync(Cancel)).Count);
     }
 
     private static StaleMembers Stale(EtcdClient etcd, int seconds) =>
         new(etcd, new NoSteps(), TimeProvider.System) { Watched = TimeSpan.FromSeconds(seconds) };
 
     private static async Task<string> IdAsync(EtcdClient etcd, EtcdTestMember member) =>
-        EtcdMembership.Text((await etcd.Members.ListAsync(Cancel)).Single(m => m.PeerUrls.Contains(member.PeerUrl.OriginalString)).Id);
+        EtcdMembership.Text(
+            (await etcd.Members.ListCurrentAsync(Cancel)).Single(m => m.PeerUrls.Contains(member.PeerUrl.OriginalString)).Id
+        );
 }

@@ -167,7 +167,7 @@ public sealed class MemberRepairTests
         [
             () => Task.FromResult(!File.Exists(manifest)),
             async () => !(await IdsAsync(quorum)).Contains(old),
-            async () => (await quorum.Etcd.Members.ListAsync(Cancel)).Any(m => m.IsLearner),
+            async () => (await quorum.Etcd.Members.ListCurrentAsync(Cancel)).Any(m => m.IsLearner),
             () => Task.FromResult(File.Exists(manifest)),
         ];
 
@@ -198,7 +198,7 @@ public sealed class MemberRepairTests
         repair.KeepOn(host.Paths);
         await KillWhenAsync(host, async () => (await IdsAsync(quorum)).Length == 3);
         await KillWhenAsync(host, () => Task.FromResult(RepairJournal.Find(host.Paths)!.HasSuccessor));
-        await quorum.Etcd.Members.RemoveAsync((await quorum.Etcd.Members.ListAsync(Cancel)).Single(m => m.IsLearner).Id, Cancel);
+        await quorum.Etcd.Members.RemoveAsync((await quorum.Etcd.Members.ListCurrentAsync(Cancel)).Single(m => m.IsLearner).Id, Cancel);
         await RefusedAsync(host, "somebody has removed the new member");
         Assert.Equal(2, (await IdsAsync(quorum)).Length);
     }
@@ -272,5 +272,5 @@ public sealed class MemberRepairTests
         );
 
     private static async Task<string[]> IdsAsync(KeptQuorum quorum) =>
-        [.. (await quorum.Etcd.Members.ListAsync(Cancel)).Select(m => EtcdMembership.Text(m.Id)).Order(StringComparer.Ordinal)];
+        [.. (await quorum.Etcd.Members.ListCurrentAsync(Cancel)).Select(m => EtcdMembership.Text(m.Id)).Order(StringComparer.Ordinal)];
 }
