@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Ballast.Admin.Bird;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.LoadBalancers;
@@ -42,16 +41,13 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
     /// The budget as one number: how many control-plane or etcd hosts may fail now, whichever they are. At 0 the next failure can be an
     /// outage. At -1 the control plane is down, or not known to be up.
     /// </summary>
-    [JsonInclude]
-    public int MayFail { get; private init; } = -1;
+    public int MayFail { get; init; } = -1;
 
     /// <summary>The hosts whose loss alone would be an outage, load balancers included. Empty during an outage.</summary>
-    [JsonInclude]
-    public IReadOnlyList<string> SinglePoints { get; private init; } = [];
+    public IReadOnlyList<string> SinglePoints { get; init; } = [];
 
     /// <summary>What the number means, in a sentence or two.</summary>
-    [JsonInclude]
-    public string Summary { get; private init; } = "Nothing is known about the control plane.";
+    public string Summary { get; init; } = "Nothing is known about the control plane.";
 
     public static FailureBudget Of(ClusterStatus status)
     {

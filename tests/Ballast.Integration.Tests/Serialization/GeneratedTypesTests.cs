@@ -24,6 +24,13 @@ public sealed class GeneratedTypesTests
 
     private static readonly List<(Type Type, MemberInfo[] Callers)> Uses = [.. Program.SelectMany(SerializedTypes.In)];
 
+    private static readonly IJsonTypeInfoResolver[] Contexts =
+    [
+        .. from context in Program.SelectMany(project => project.GetTypes())
+        where context.Name == "JsonTypes"
+        select (JsonSerializerContext)context.GetProperty("Default")!.GetValue(null)!,
+    ];
+
     [Fact]
     public void Every_type_that_is_serialized_is_listed_by_a_project_that_takes_part()
     {
@@ -39,6 +46,19 @@ public sealed class GeneratedTypesTests
     [Fact]
     public void None_has_a_part_whose_type_is_known_only_at_run_time() =>
         AssertNone(from use in Uses where PartsOf(use.Type).Contains(typeof(object)) select $"{use.Type} has an object: use JsonNode");
+
+    /// <summary>The generator cannot see what is private in another assembly, such as a setter, and leaves it out without a warning.</summary>
+    [Fact]
+    public void Each_generated_serializer_reads_and_writes_what_reflection_would() =>
+        AssertNone(
+            from part in Uses.Select(use => use.Type).Distinct().SelectMany(PartsOf).Distinct()
+            where Program.Contains(part.Assembly)
+            from context in Contexts
+            let generated = context.GetTypeInfo(part, Reflection)
+            where generated is not null
+            from missing in ContractOf(Reflection.GetTypeInfo(part)).Except(ContractOf(generated))
+            select $"{context.GetType()} lacks {missing} of {part}"
+        );
 
     /// <summary>Each needs a converter of its own. A number would change its meaning with the next value that is added.</summary>
     [Theory]
@@ -74,12 +94,27 @@ public sealed class GeneratedTypesTests
 
     private static IJsonTypeInfoResolver Generated(MemberInfo[] callers) =>
         JsonTypeInfoResolver.Combine([
-            .. from project in callers.Select(caller => caller.Module.Assembly).Distinct()
-            from context in project.GetTypes()
-            where context.Name == "JsonTypes"
-            select (JsonSerializerContext)context.GetProperty("Default")!.GetValue(null)!,
+            .. Contexts.Where(context => callers.Any(caller => caller.Module == context.GetType().Module)),
             k8s.SourceGenerationContext.Default,
         ]);
+
+    private static IEnumerable<string> ContractOf(JsonTypeInfo shape)
+    {
+        yield return $"the kind {shape.Kind}";
+        if (shape.ConstructorAttributeProvider is { } constructor)
+            yield return $"the constructor {constructor}";
+        foreach (var derived in shape.PolymorphismOptions?.DerivedTypes ?? [])
+            yield return $"the derived type {derived.DerivedType}";
+        foreach (var property in shape.Properties)
+        {
+            if (property.Get is not null)
+                yield return $"the getter of {property.Name}";
+            if (property.Set is not null)
+                yield return $"the setter of {property.Name}";
+            if (property.CustomConverter is not null)
+                yield return $"the converter of {property.Name}";
+        }
+    }
 
     /// <summary>Without the insides of the API's models.</summary>
     private static HashSet<Type> PartsOf(Type root)
