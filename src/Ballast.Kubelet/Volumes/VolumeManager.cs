@@ -32,6 +32,7 @@ internal sealed class VolumeManager
     private readonly CsiDrivers _drivers = new();
     private readonly CsiRecords _records;
     private readonly CsiVolumes _csi;
+    private readonly SinglePodVolumes _singlePod;
 
     public VolumeManager(ApiClient api, OwnNode node, RuntimeSet runtimes, PodStatuses statuses, PodEnvironment environment)
     {
@@ -41,17 +42,19 @@ internal sealed class VolumeManager
         _local = new(api, _node, environment, _logger) { IsInUse = IsInUse };
         _records = new(_folders, _logger);
         _csi = new(api, _node, _drivers, _records, environment);
+        _singlePod = new(_folders);
     }
 
     public IPluginHandler Drivers => _drivers;
 
-    /// <summary>Raised with a pod's uid after its volumes were released.</summary>
+    /// <summary>Raised with a pod's uid after an attempt to release its volumes.</summary>
     public event Action<string>? Released;
 
     /// <summary>Whether a CSI driver still has to unpublish a volume of this pod.</summary>
-    public bool IsPublished(string podUid) => _folders.Volumes(podUid, PodFolders.Csi).Length > 0;
+    public bool IsPublished(string podUid) => _folders.Volumes(podUid, PodFolders.Csi).Any(_csi.HoldsPod);
 
-    public bool HasNetworkVolumes(string podUid) => IsPublished(podUid) || _folders.Volumes(podUid, NfsVolumes.Kind).Length > 0;
+    public bool HasNetworkVolumes(string podUid) =>
+        _folders.Volumes(podUid, PodFolders.Csi).Length + _folders.Volumes(podUid, NfsVolumes.Kind).Length > 0;
 
     /// <summary>Until then, the controller does not detach what was unmounted.</summary>
     public bool HasReportedUnmounts =>
@@ -64,6 +67,13 @@ internal sealed class VolumeManager
             return await _csi.SetUpAsync(CsiVolume.Inline(pod, volume), Runs(pod), cancel);
         var claim = await ClaimAsync(pod, volume, cancel);
         var bound = await BoundVolumeAsync(claim, cancel);
+        var kind =
+            bound.Spec.Csi is not null ? PodFolders.Csi
+            : bound.Spec.Local is not null ? LocalVolumes.Kind
+            : bound.Spec.Nfs is not null ? NfsVolumes.Kind
+            : "host-path";
+        if (bound.Spec.AccessModes is ["ReadWriteOncePod"])
+            _singlePod.Take(pod.Uid(), kind, bound.Name(), Runs(pod));
         // A pod's volumes of one claim share one mount.
         var readOnly = PodVolumes.UsedBy(pod).Where(v => ClaimNameOf(pod, v) == claim.Name()).All(IsReadOnly);
         var mounted = bound.Spec switch
@@ -80,11 +90,6 @@ internal sealed class VolumeManager
             { Csi: not null } => await _csi.SetUpAsync(new(pod, bound.Name(), bound.Spec, claim, readOnly), Runs(pod), cancel),
             _ => throw new RuntimeException($"PersistentVolume {bound.Name()} must be of type local, hostPath, nfs or csi"),
         };
-        var kind =
-            bound.Spec.Csi is not null ? PodFolders.Csi
-            : bound.Spec.Local is not null ? LocalVolumes.Kind
-            : bound.Spec.Nfs is not null ? NfsVolumes.Kind
-            : "host-path";
         return mounted with
         {
             ReadOnly = mounted.ReadOnly || IsReadOnly(volume),
@@ -193,12 +198,17 @@ internal sealed class VolumeManager
             return;
         PodFolders.Delete(_folders.SubPaths(uid));
         PodFolders.Delete(_folders.Devices(uid));
-        foreach (var folder in _folders.Volumes(uid, PodFolders.Csi))
-            await _csi.TearDownAsync(folder, cancel);
-        foreach (var folder in _folders.Volumes(uid, PodFolders.Image))
-            await _runtimes.Containers!.ImageMounts!.UnmountAsync(folder, cancel);
-        // A pod that has ended keeps its termination messages, but not its volumes.
-        PodFolders.Delete(status is null ? _folders.Of(uid) : Path.Combine(_folders.Of(uid), "volumes"));
-        Released?.Invoke(uid);
+        try
+        {
+            await Task.WhenAll(_folders.Volumes(uid, PodFolders.Csi).Select(folder => _csi.TearDownAsync(folder, cancel)));
+            foreach (var folder in _folders.Volumes(uid, PodFolders.Image))
+                await _runtimes.Containers!.ImageMounts!.UnmountAsync(folder, cancel);
+            // A pod that has ended keeps its termination messages, but not its volumes.
+            PodFolders.Delete(status is null ? _folders.Of(uid) : Path.Combine(_folders.Of(uid), "volumes"));
+        }
+        finally
+        {
+            Released?.Invoke(uid);
+        }
     }
 }

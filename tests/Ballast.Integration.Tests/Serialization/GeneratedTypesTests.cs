@@ -47,7 +47,7 @@ public sealed class GeneratedTypesTests
     public void None_has_a_part_whose_type_is_known_only_at_run_time() =>
         AssertNone(from use in Uses where PartsOf(use.Type).Contains(typeof(object)) select $"{use.Type} has an object: use JsonNode");
 
-    /// <summary>The generator cannot see what is private in another assembly, such as a setter, and leaves it out without a warning.</summary>
+    /// <summary>The generator cannot see what is private in another assembly, such as a setter, and silently skips it.</summary>
     [Fact]
     public void Each_generated_serializer_reads_and_writes_what_reflection_would() =>
         AssertNone(

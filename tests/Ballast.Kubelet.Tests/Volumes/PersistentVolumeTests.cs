@@ -1,70 +1,16 @@
-using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Ballast.Client;
 using Ballast.Kubelet.Eviction;
-using Ballast.Kubelet.Runtimes.Cri;
-using Ballast.Kubelet.Tests.Api;
-using Ballast.Kubelet.Tests.Cri;
 using Ballast.Testing;
 using Ballast.Testing.Events;
-using Google.Protobuf;
 using Grpc.Core;
-using k8s;
 using k8s.Models;
-using Microsoft.Extensions.Logging.Abstractions;
 using Wire = global::Csi.V1;
 
 namespace Ballast.Kubelet.Tests.Volumes;
 
-/// <summary>A whole kubelet with a CSI driver and a container runtime that the test plays.</summary>
-public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
+public sealed class PersistentVolumeTests : KubeletWithVolumes
 {
-    private const string UniqueName = "kubernetes.io/csi/disks^disk-1";
-    private const string Claim = "persistentVolumeClaim: {claimName: data}";
-
-    private readonly ConcurrentQueue<(string Method, byte[] Request)> _calls = new();
-    private FakeCri _cri = null!;
-    private CriRuntime _runtime = null!;
-    private IAsyncDisposable _driver = null!;
-    private volatile bool _isStuck;
-    private volatile bool _canExpand = true;
-    private volatile string? _failing;
-    private volatile StatusCode _expansion;
-
-    async ValueTask IAsyncLifetime.InitializeAsync()
-    {
-        Directory.CreateDirectory(Folder["plugins_registry"]);
-        var driver = GrpcSocket.Serve(Folder["plugins_registry/disks.sock"], Answer);
-        await driver.StartAsync(Cancel);
-        _driver = driver;
-        // Too long for a socket address, as on the hosts of `up`.
-        File.Move(Folder["plugins_registry/disks.sock"], Folder[$"plugins_registry/{new string('d', 100)}.sock"]);
-        _cri = await FakeCri.StartAsync(Folder["cri.sock"]);
-        _cri.Images["image:1"] = new() { Id = "sha256:image" };
-        var settings = new CriSettings("127.0.0.1", Folder["logs"], Folder["seccomp"], new PodDns([], ""));
-        _runtime = new(
-            new CriConnection(_cri.Socket),
-            settings,
-            _ => Task.CompletedTask,
-            TimeProvider.System,
-            NullLogger<CriRuntime>.Instance
-        );
-        Run(_runtime);
-        await Eventually.TrueAsync(
-            async () => await Client.Resources<V1CSINode>().FindAsync(null, "node-1", Cancel) is not null,
-            "the registration"
-        );
-    }
-
-    async ValueTask IAsyncDisposable.DisposeAsync()
-    {
-        await StopAsync();
-        await _runtime.DisposeAsync();
-        await _cri.DisposeAsync();
-        await _driver.DisposeAsync();
-        await base.DisposeAsync();
-    }
-
     [Fact]
     public async Task A_CSI_volume_is_in_use_from_before_it_is_staged_until_its_last_pod_has_released_it()
     {
@@ -90,7 +36,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         );
         Assert.EndsWith("/volumes/kubernetes.io~csi/pv/mount", Published.TargetPath, StringComparison.Ordinal);
         Assert.Equal(stage.StagingTargetPath, Published.StagingTargetPath);
-        Assert.Contains(_cri.Containers.Values.Single().Config.Mounts, m => m.HostPath == Published.TargetPath && m.ContainerPath == "/v");
+        Assert.Contains(Cri.Containers.Values.Single().Config.Mounts, m => m.HostPath == Published.TargetPath && m.ContainerPath == "/v");
 
         await StatusAsync<V1PersistentVolumeClaim>(
             "default",
@@ -103,12 +49,12 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         var status = (await Client.Resources<V1PersistentVolumeClaim>().GetAsync("default", "data", Cancel)).Status;
         Assert.Equal(("2Gi", 0), (status.Capacity["storage"].ToString(), status.Conditions?.Count ?? 0));
         // The kubelet confirms a deletion by setting its grace period to 0, but not while the volume is published.
-        _isStuck = true;
+        IsStuck = true;
         await Pods.MergePatchAsync("default", "b", """{"metadata": {"finalizers": ["example.com/keep"]}}""", Cancel);
         await Pods.DeleteAsync("default", "b", null, Cancel);
         await Until("default", "b", p => p!.Status.Phase == "Failed" && Calls("NodeUnpublishVolume").Count > 4, "retries");
         Assert.Equal(30, (await Pods.GetAsync("default", "b", Cancel)).Metadata.DeletionGracePeriodSeconds);
-        _isStuck = false;
+        IsStuck = false;
         await Until("default", "b", p => p!.Metadata.DeletionGracePeriodSeconds == 0, "the confirmation");
         await Pods.MergePatchAsync("default", "b", """{"metadata": {"finalizers": null}}""", Cancel);
         await Eventually.TrueAsync(() => !Directory.Exists(Folder["pods/" + second.Uid()]), "its release");
@@ -119,12 +65,12 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         await StopAsync();
         var data = Directory.CreateDirectory(Path.Combine(Published.TargetPath, "data")).FullName;
         await Pods.DeleteAsync("default", "a", new() { GracePeriodSeconds = 0 }, Cancel);
-        _isStuck = true;
-        Run(_runtime);
-        await Eventually.TrueAsync(() => Calls("NodeUnpublishVolume").Count > unpublished + 2 && _cri.Sandboxes.IsEmpty, "retries");
+        IsStuck = true;
+        Run(Runtime);
+        await Eventually.TrueAsync(() => Calls("NodeUnpublishVolume").Count > unpublished + 2 && Cri.Sandboxes.IsEmpty, "retries");
         Assert.True(Directory.Exists(data));
         await InUseAsync(true);
-        _isStuck = false;
+        IsStuck = false;
         await InUseAsync(false);
         Assert.Equal(stage.StagingTargetPath, Wire.VolumeAtPath.Parser.ParseFrom(Calls("NodeUnstageVolume").Single()).Path);
     }
@@ -145,7 +91,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         );
 
         await Until("default", "a", IsReady, "the pod");
-        var mounts = _cri.Containers.Values.Single().Config.Mounts.Where(m => m.HostPath == Published.TargetPath);
+        var mounts = Cri.Containers.Values.Single().Config.Mounts.Where(m => m.HostPath == Published.TargetPath);
         Assert.Equal([firstReadOnly, secondReadOnly], mounts.Select(m => m.Readonly));
         Assert.Equal(firstReadOnly && secondReadOnly, Published.Readonly);
 
@@ -176,7 +122,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         string annotation = "other"
     )
     {
-        _canExpand = canExpand; // From the next registration on.
+        CanExpand = canExpand; // From the next registration on.
 
         await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
         await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
@@ -201,8 +147,8 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         foreach (var restarts in new[] { 1, 2 })
         {
             // Volumes are set up before a container starts.
-            _cri.End(_cri.Containers.Values.MaxBy(c => c.Config.Metadata.Attempt).Status.Id, 1, "Error");
-            Run(_runtime);
+            Cri.End(Cri.Containers.Values.MaxBy(c => c.Config.Metadata.Attempt).Status.Id, 1, "Error");
+            Run(Runtime);
             await Until("default", "a", p => p!.Status.ContainerStatuses[0] is { Ready: true } app && app.RestartCount == restarts, "it");
             await StopAsync();
             Assert.Equal(expansions, Calls("NodeExpandVolume").Count);
@@ -211,11 +157,11 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
 
     [Theory]
     [InlineData(StatusCode.OutOfRange, true, "NodeResizeInfeasible")]
-    [InlineData(StatusCode.Internal, true, "NodeResizePending")]
-    [InlineData(StatusCode.Aborted, false, "NodeResizePending")]
+    [InlineData(StatusCode.Internal, true, "NodeResizeInProgress")]
+    [InlineData(StatusCode.Aborted, false, "NodeResizeInProgress")]
     public async Task A_claim_says_that_its_expansion_failed_until_one_succeeds(StatusCode answer, bool hasError, string state)
     {
-        _expansion = answer;
+        Expansion = answer;
         await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
         await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
         await StatusAsync<V1PersistentVolumeClaim>(
@@ -225,7 +171,12 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         );
 
         Assert.Equal((hasError, state), await AfterMountAsync("a"));
-        _expansion = StatusCode.OK;
+        Assert.Equal((hasError, state), await AfterMountAsync("same-size"));
+        await Client
+            .Resources<V1PersistentVolumeClaim>()
+            .MergePatchAsync("default", "data", """{"spec":{"resources":{"requests":{"storage":"1500Mi"}}}}""", Cancel);
+        Assert.Equal((hasError, hasError ? "NodeResizeInfeasible" : state), await AfterMountAsync("other-size"));
+        Expansion = StatusCode.OK;
         Assert.Equal((false, null), await AfterMountAsync("b"));
 
         async Task<(bool, string?)> AfterMountAsync(string pod)
@@ -246,7 +197,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         await StopAsync();
         var port = TestPort.Reserve();
         using var client = new KubeletClient(Folder["ca.crt"]);
-        Run(_runtime, o => o with { Port = port, ClientCAFile = Folder["ca.crt"] });
+        Run(Runtime, o => o with { Port = port, ClientCAFile = Folder["ca.crt"] });
         await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
         await BindAsync("volumeMode: Block, csi: {driver: disks, volumeHandle: disk-1}");
         await PodAsync("a", Claim, "volumeDevices: [{name: v, devicePath: /dev/disk}]");
@@ -293,7 +244,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         );
         File.SetUnixFileMode(mounter, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         await StopAsync();
-        Run(_runtime, o => o with { MounterPath = mounter });
+        Run(Runtime, o => o with { MounterPath = mounter });
         await BindAsync("nfs: {server: '2001:db8::1', path: /export}, mountOptions: [nfsvers=4.1]");
 
         var pod = await PodAsync("a", "persistentVolumeClaim: {claimName: data, readOnly: true}");
@@ -301,8 +252,8 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         await Until("default", "a", IsReady, "the pod");
         await RefusedAsync("mount.nfs: access denied");
         await StopAsync();
-        Run(_runtime, o => o with { MounterPath = mounter });
-        _cri.End(_cri.Containers.Keys.Single(), 1, "Error");
+        Run(Runtime, o => o with { MounterPath = mounter });
+        Cri.End(Cri.Containers.Keys.Single(), 1, "Error");
         await Until("default", "a", p => p!.Status.ContainerStatuses[0].RestartCount == 1, "its restart");
 
         var folder = Folder[$"pods/{pod.Uid()}/volumes/kubernetes.io~nfs/pv"];
@@ -310,7 +261,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
             [$"mount -t nfs -o nfsvers=4.1,ro -- [2001:db8::1]:/export {folder}"],
             await File.ReadAllLinesAsync(Folder["commands"], Cancel)
         );
-        Assert.Contains(_cri.Containers.Values.First().Config.Mounts, m => m.HostPath == folder && m.Readonly);
+        Assert.Contains(Cri.Containers.Values.First().Config.Mounts, m => m.HostPath == folder && m.Readonly);
         await Pods.DeleteAsync("default", "a", new() { GracePeriodSeconds = 0 }, Cancel);
         await Eventually.TrueAsync(() => !Directory.Exists(folder), "its release");
         Assert.True(Directory.Exists(export.FullName));
@@ -322,7 +273,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         await BindAsync("volumeMode: Block, local: {path: /dev/null}");
         await PodAsync("a", Claim, "volumeDevices: [{name: v, devicePath: /dev/disk}]");
         await Until("default", "a", IsReady, "the pod");
-        var device = _cri.Containers.Values.Single().Config.Devices.Single();
+        var device = Cri.Containers.Values.Single().Config.Devices.Single();
         Assert.Equal(("/dev/null", "/dev/disk"), (device.HostPath, device.ContainerPath));
     }
 
@@ -339,7 +290,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         await RefusedAsync("NodeAffinity check failed");
         await RefusedAsync("pod is not owner");
         await RefusedAsync("is bound to another claim");
-        Assert.Empty(_cri.Containers);
+        Assert.Empty(Cri.Containers);
     }
 
     [Fact]
@@ -393,7 +344,7 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         await StopAsync();
 
         Threshold full = new(Threshold.NodeFs, 1L << 55) { GracePeriod = TimeSpan.FromSeconds(5) };
-        Run(_runtime, o => o with { Resources = o.Resources with { EvictionSoft = [full] } });
+        Run(Runtime, o => o with { Resources = o.Resources with { EvictionSoft = [full] } });
 
         var hog = await Until("default", "hog", p => p!.Status.Reason == "Evicted", "its eviction", TimeSpan.FromMinutes(1));
         var modest = await Until("default", "modest", p => p!.Status.Reason == "Evicted", "the next one");
@@ -410,11 +361,11 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         await RunWithVolumeAsync("requiresRepublish: true");
         var data = Directory.CreateDirectory(Path.Combine(Published.TargetPath, "data")).FullName;
 
-        _failing = "NodePublishVolume";
+        Failing = "NodePublishVolume";
         if (restarts)
         {
             await StopAsync();
-            Run(_runtime);
+            Run(Runtime);
         }
         await Pods.MergePatchAsync("default", "a", """{"metadata": {"labels": {"try": "now"}}}""", Cancel);
 
@@ -432,28 +383,92 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         var claims = Client.Resources<V1PersistentVolumeClaim>();
         await claims.MergePatchAsync("default", "data", """{"metadata": {"finalizers": ["kubernetes.io/pvc-protection"]}}""", Cancel);
         await claims.DeleteAsync("default", "data", null, Cancel);
-        _cri.End(_cri.Containers.Keys.Single(), 1, "Error");
+        Cri.End(Cri.Containers.Keys.Single(), 1, "Error");
 
-        Run(_runtime);
+        Run(Runtime);
 
         await Until("default", "a", p => p!.Status.ContainerStatuses is [{ Ready: true, RestartCount: 1 }], "its restart");
         Assert.Empty(Calls("NodeUnpublishVolume"));
     }
 
     [Theory]
-    [InlineData("NodeStageVolume")]
-    [InlineData("NodePublishVolume")]
-    public async Task A_volume_whose_setup_broke_off_is_unstaged_when_its_pod_goes(string method)
+    [InlineData("NodeStageVolume", StatusCode.InvalidArgument, false)]
+    [InlineData("NodeStageVolume", StatusCode.DeadlineExceeded, true)]
+    [InlineData("NodePublishVolume", StatusCode.Internal, true)]
+    public async Task A_volume_whose_setup_broke_off_is_unstaged_unless_staging_was_refused(string method, StatusCode code, bool isUndone)
     {
-        _failing = method;
+        (Failing, Failure) = (method, code);
         await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
         await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
         await PodAsync("a", Claim);
         await RefusedAsync("out of order");
+        // This ends the retries: one that the deletion cancels would leave the outcome unknown.
+        await StatusAsync<V1PersistentVolumeClaim>("default", "data", """{"phase":"Lost"}""");
+        await RefusedAsync("is not bound");
 
-        await Pods.DeleteAsync("default", "a", new() { GracePeriodSeconds = 0 }, Cancel);
+        await ReleaseAsync("a");
 
-        await Eventually.TrueAsync(() => Calls("NodeUnstageVolume").Count > 0, "its release");
+        Assert.Equal((isUndone, isUndone), (Calls("NodeUnpublishVolume").Count > 0, Calls("NodeUnstageVolume").Count > 0));
+    }
+
+    [Fact]
+    public async Task A_volume_that_cannot_be_unstaged_stays_in_use_but_lets_its_pod_go()
+    {
+        await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
+        await AttachAsync();
+        await PodAsync("a", Claim);
+        await Until("default", "a", IsReady, "the pod");
+        Failing = "NodeUnstageVolume";
+
+        await Pods.MergePatchAsync("default", "a", """{"metadata": {"finalizers": ["example.com/keep"]}}""", Cancel);
+        await Pods.DeleteAsync("default", "a", null, Cancel);
+
+        await Until("default", "a", p => p!.Metadata.DeletionGracePeriodSeconds == 0, "the confirmation");
+        await Pods.MergePatchAsync("default", "a", """{"metadata": {"finalizers": null}}""", Cancel);
+        var attempts = Calls("NodeUnstageVolume").Count;
+        await Eventually.TrueAsync(() => Calls("NodeUnstageVolume").Count > attempts, "another attempt");
+        await InUseAsync(true);
+        Failing = null;
+        await InUseAsync(false);
+    }
+
+    [Fact]
+    public async Task A_staged_volume_is_unstaged_although_staging_was_refused_for_its_last_pod()
+    {
+        await RunWithVolumeAsync();
+        Failing = "NodeStageVolume";
+        await PodAsync("b", Claim);
+        await RefusedAsync("out of order");
+
+        await ReleaseAsync("a");
+        await ReleaseAsync("b");
+
+        Assert.Single(Calls("NodeUnstageVolume"));
+    }
+
+    [Theory]
+    [InlineData("csi: {driver: disks, volumeHandle: disk-1}")]
+    [InlineData("local: {path: DISK}")]
+    [InlineData("hostPath: {path: DISK}")]
+    public async Task A_ReadWriteOncePod_volume_stays_with_one_pod_until_that_has_released_it(string source)
+    {
+        var disk = Directory.CreateDirectory(Folder["disk"]).FullName;
+        await CreateAsync<V1CSIDriver>("{metadata: {name: disks}, spec: {attachRequired: false}}");
+        await BindAsync("accessModes: [ReadWriteOncePod], " + source.Replace("DISK", disk, StringComparison.Ordinal));
+        await PodAsync("first", Claim);
+        await Until("default", "first", IsReady, "the first pod");
+
+        await StopAsync();
+        Cri.End(Cri.Containers.Keys.Single(), 1, "Error");
+        await PodAsync("another", Claim);
+        Run(Runtime);
+
+        await RefusedAsync("volume uses the ReadWriteOncePod access mode and is already in use by another pod");
+        await Until("default", "first", p => p!.Status.ContainerStatuses is [{ Ready: true, RestartCount: 1 }], "its restart");
+        Assert.False(IsReady(await Pods.GetAsync("default", "another", Cancel)));
+        await ReleaseAsync("first");
+        await Until("default", "another", IsReady, "the other pod");
+        await ReleaseAsync("another");
     }
 
     [Fact]
@@ -469,121 +484,21 @@ public sealed class PersistentVolumeTests : WholeKubelet, IAsyncLifetime
         await Until("default", "second", IsReady, "the other");
         await StopAsync();
 
-        _isStuck = true;
+        IsStuck = true;
         Threshold full = new(Threshold.Pids, 1L << 55) { GracePeriod = TimeSpan.FromSeconds(1) };
-        Run(_runtime, o => o with { Resources = o.Resources with { EvictionSoft = [full] } });
+        Run(Runtime, o => o with { Resources = o.Resources with { EvictionSoft = [full] } });
 
         // That many attempts take longer than two rounds of eviction.
         await Eventually.TrueAsync(() => Calls("NodeUnpublishVolume").Count > 10, "the attempts to release it");
         Assert.True(IsReady(await Pods.GetAsync("default", "second", Cancel)));
-        _isStuck = false;
+        IsStuck = false;
         await Until("default", "second", p => p!.Status.Reason == "Evicted", "the next eviction", TimeSpan.FromMinutes(1));
     }
 
-    private Wire.NodePublishVolumeRequest Published => Wire.NodePublishVolumeRequest.Parser.ParseFrom(Calls("NodePublishVolume")[0]);
-
-    private List<byte[]> Calls(string method) => [.. _calls.Where(c => c.Method == method).Select(c => c.Request)];
-
-    private IMessage Answer(string method, byte[] request)
+    private async Task ReleaseAsync(string name)
     {
-        _calls.Enqueue((method, request));
-        Wire.Capability[] capabilities = [Wire.Capability.StageUnstageVolume, Wire.Capability.ExpandVolume, Wire.Capability.GetVolumeStats];
-        return method switch
-        {
-            "GetInfo" => new PluginRegistration.V1.PluginInfo
-            {
-                Type = "CSIPlugin",
-                Name = "disks",
-                SupportedVersions = { "1.0.0" },
-            },
-            "NodeGetInfo" => new Wire.NodeGetInfoResponse
-            {
-                NodeId = "i-1",
-                AccessibleTopology = new() { Segments = { ["disks/zone"] = "a" } },
-            },
-            "NodeGetCapabilities" => new Wire.NodeGetCapabilitiesResponse
-            {
-                Capabilities =
-                {
-                    capabilities
-                        .Where(c => _canExpand || c != Wire.Capability.ExpandVolume)
-                        .Select(c => new Wire.NodeServiceCapability { Rpc = new() { Type = c } }),
-                },
-            },
-            "NodeGetVolumeStats" => new Wire.NodeGetVolumeStatsResponse
-            {
-                Usage =
-                {
-                    new Wire.VolumeUsage
-                    {
-                        Unit = Wire.VolumeUsage.Types.Unit.Bytes,
-                        Total = 10,
-                        Used = 3,
-                        Available = 7,
-                    },
-                },
-            },
-            "NodeUnpublishVolume" when _isStuck => throw new RpcException(new(StatusCode.Internal, "target is busy")),
-            "NodeExpandVolume" when _expansion != StatusCode.OK => throw new RpcException(new(_expansion, "no room")),
-            _ when method == _failing => throw new RpcException(new(StatusCode.Internal, "out of order")),
-            _ => new Wire.Nothing(),
-        };
-    }
-
-    private Task<V1Node> NodeAsync() => Client.Resources<V1Node>().GetAsync(null, "node-1", Cancel);
-
-    private Task InUseAsync(bool wanted) =>
-        Eventually.TrueAsync(
-            async () => ((await NodeAsync()).Status.VolumesInUse ?? []).Contains(UniqueName) == wanted,
-            $"in use: {wanted}"
-        );
-
-    private async Task RefusedAsync(string reason) => await ExpectedEvents.In(Client).UntilAsync($"Warning FailedMount *{reason}*");
-
-    private async Task AttachAsync()
-    {
-        var name = "csi-" + Convert.ToHexStringLower(SHA256.HashData("disk-1disksnode-1"u8));
-        await CreateAsync<V1VolumeAttachment>($$"""{metadata: {name: {{name}} } }""");
-        await StatusAsync<V1VolumeAttachment>(null, name, """{"attached":true,"attachmentMetadata":{"lun":"7"}}""");
-        await StatusAsync<V1Node>(null, "node-1", $$"""{"volumesAttached":[{"name":"{{UniqueName}}"}]}""");
-    }
-
-    private async Task BindAsync(string source) =>
-        await CreateAsync<V1PersistentVolume>(
-            $$"""{metadata: {name: pv}, spec: {capacity: {storage: 2Gi}, claimRef: {uid: {{(await ClaimAsync("data")).Uid()}} }, {{source}} } }"""
-        );
-
-    private async Task<V1PersistentVolumeClaim> ClaimAsync(string name)
-    {
-        await CreateAsync<V1PersistentVolumeClaim>($$"""{metadata: {name: {{name}}, namespace: default}, spec: {volumeName: pv} }""");
-        return await StatusAsync<V1PersistentVolumeClaim>("default", name, """{"phase":"Bound","capacity":{"storage":"1Gi"}}""");
-    }
-
-    private Task<V1Pod> PodAsync(string name, string volume, string use = "volumeMounts: [{name: v, mountPath: /v}]") =>
-        CreateAsync<V1Pod>(
-            $$"""
-            metadata: {name: {{name}}, namespace: default}
-            spec: {nodeName: node-1, volumes: [{name: v, {{volume}} }], containers: [{name: c, image: "image:1", {{use}} }]}
-            """
-        );
-
-    private Task<T> StatusAsync<T>(string? ns, string name, string status)
-        where T : class, IKubernetesObject<V1ObjectMeta> =>
-        Client.Resources<T>().MergePatchAsync(ns, name, $$"""{"status":{{status}} }""", Cancel, "status");
-
-    private Task<T> CreateAsync<T>(string yaml, Action<T>? change = null)
-        where T : class, IKubernetesObject<V1ObjectMeta>
-    {
-        var item = KubernetesYaml.Deserialize<T>(yaml);
-        change?.Invoke(item);
-        return Client.Resources<T>().CreateAsync(item, Cancel);
-    }
-
-    private async Task RunWithVolumeAsync(string settings = "")
-    {
-        await CreateAsync<V1CSIDriver>($$"""{metadata: {name: disks}, spec: {attachRequired: false, {{settings}} } }""");
-        await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
-        await PodAsync("a", Claim);
-        await Until("default", "a", IsReady, "the pod");
+        var pod = await Pods.GetAsync("default", name, Cancel);
+        await Pods.DeleteAsync("default", name, new() { GracePeriodSeconds = 0 }, Cancel);
+        await Eventually.TrueAsync(() => !Directory.Exists(Folder["pods/" + pod.Uid()]), $"the release of {name}");
     }
 }

@@ -11,6 +11,12 @@ internal static class ClaimExpansion
 
     public static bool IsPending(V1PersistentVolumeClaim claim) => claim.Status.Conditions?.Any(c => c.Type == Pending) == true;
 
+    /// <returns>Null if the claim says so already, or its resizer keeps no such state.</returns>
+    public static V1PersistentVolumeClaim? Started(V1PersistentVolumeClaim claim) =>
+        IsPending(claim) && claim.Status.AllocatedResourceStatuses?.Any(s => s is ("storage", "NodeResizePending")) == true
+            ? Patch(claim, new() { AllocatedResourceStatuses = new Dictionary<string, string> { ["storage"] = "NodeResizeInProgress" } })
+            : null;
+
     /// <returns>Null if the claim does not wait for this node.</returns>
     public static V1PersistentVolumeClaim? Finished(V1PersistentVolumeClaim claim, ResourceQuantity size) =>
         !IsPending(claim)
@@ -26,9 +32,9 @@ internal static class ClaimExpansion
             );
 
     /// <returns>Null if the claim says so already, or the driver may still be at work.</returns>
-    public static V1PersistentVolumeClaim? Failed(V1PersistentVolumeClaim claim, Exception failure, DateTime now)
+    public static V1PersistentVolumeClaim? Failed(V1PersistentVolumeClaim claim, long size, Exception failure, DateTime now)
     {
-        if (!IsPending(claim) || failure.InnerException is not RpcException { StatusCode: var code } || !IsFinal(code))
+        if (!IsPending(claim) || CsiDriver.FinalCodeOf(failure) is not { } code)
             return null;
         var known = claim.Status.Conditions.FirstOrDefault(c => c.Type == Error);
         var error = new V1PersistentVolumeClaimCondition
@@ -38,9 +44,10 @@ internal static class ClaimExpansion
             Message = $"failed to expand pvc with {failure.Message}",
             LastTransitionTime = known?.LastTransitionTime ?? now,
         };
+        var wantsAnotherSize = known is not null && Pods.PodResources.Amount(claim.Spec.Resources?.Requests, "storage") != size;
         // This state lets the resizer take up another size. In its own states it is doing that already.
         var becomesInfeasible =
-            code is StatusCode.InvalidArgument or StatusCode.OutOfRange or StatusCode.NotFound
+            (wantsAnotherSize || code is StatusCode.InvalidArgument or StatusCode.OutOfRange or StatusCode.NotFound)
             && claim.Status.AllocatedResourceStatuses?.Any(s => s is ("storage", "NodeResizePending" or "NodeResizeInProgress")) == true;
         var conditions = claim.Status.Conditions.Where(c => c.Type != Error).Append(error).ToList();
         if (becomesInfeasible)
@@ -54,16 +61,6 @@ internal static class ClaimExpansion
             );
         return known?.Message == error.Message ? null : Patch(claim, new() { Conditions = conditions });
     }
-
-    private static bool IsFinal(StatusCode code) =>
-        code
-            is not (
-                StatusCode.Aborted
-                or StatusCode.Cancelled
-                or StatusCode.DeadlineExceeded
-                or StatusCode.ResourceExhausted
-                or StatusCode.Unavailable
-            );
 
     private static V1PersistentVolumeClaim Patch(V1PersistentVolumeClaim claim, V1PersistentVolumeClaimStatus status) =>
         new()

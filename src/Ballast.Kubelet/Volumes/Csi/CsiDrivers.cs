@@ -14,6 +14,16 @@ internal sealed record CsiDriver(string Name, string Socket, Wire.NodeGetInfoRes
     /// <exception cref="RuntimeException">The driver refused, or did not answer within two minutes.</exception>
     public Task<T> CallAsync<T>(Func<Wire.Node.NodeClient, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancel) =>
         PluginConnection.CallAsync(Socket, Timeout, (channel, options) => call(new(channel), options), cancel);
+
+    /// <summary>The code with which a driver has given a call up. Null if it may still be at work.</summary>
+    public static StatusCode? FinalCodeOf(Exception failure) =>
+        (failure.InnerException as RpcException)?.Status switch
+        {
+            { DebugException: not null } => null, // The connection broke, which this client may call Internal.
+            { StatusCode: StatusCode.Aborted or StatusCode.Cancelled or StatusCode.DeadlineExceeded } => null,
+            { StatusCode: StatusCode.ResourceExhausted or StatusCode.Unavailable } => null,
+            var status => status?.StatusCode,
+        };
 }
 
 /// <summary>The drivers whose node-driver-registrar has registered them.</summary>

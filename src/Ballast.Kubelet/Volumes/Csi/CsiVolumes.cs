@@ -24,6 +24,13 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
 
     private readonly KeyedLock _busy = new(); // CSI allows only one call at a time for a volume.
     private readonly ConcurrentDictionary<string, bool> _published = new();
+    private readonly ConcurrentDictionary<string, bool> _unstageFailed = new(); // By folder, as above.
+
+    /// <summary>
+    /// The volumes that are certainly not staged, so that there is nothing to undo. A driver that refuses to stage one, as for a wrong
+    /// handle, may refuse to unstage it too, and its pod would never go.
+    /// </summary>
+    private readonly ConcurrentDictionary<string, bool> _neverStaged = new();
 
     /// <param name="podRuns">Then a volume that an earlier kubelet has published keeps its files' modes.</param>
     public async Task<MountedVolume> SetUpAsync(CsiVolume volume, bool podRuns, CancellationToken cancel)
@@ -48,9 +55,11 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         if (!_published.ContainsKey(folder))
         {
             var isInUse = podRuns && records.Find(folder) is not null;
+            if (!podRuns && UsersOf(record) == 0)
+                _neverStaged[record.UniqueName] = true;
             records.Add(folder, record);
             var attachment = await AttachmentAsync(volume, record, cancel);
-            await calls.StageAsync(attachment, cancel);
+            await StageAsync(record, calls, attachment, cancel);
             await calls.PublishAsync(attachment, settings, cancel);
             if (!isInUse && volume.NeedsOwner(driver, settings.FsGroupPolicy))
                 VolumeOwner.Give(TargetIn(folder), volume.Pod, environment, cancel);
@@ -71,6 +80,9 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         };
     }
 
+    /// <summary>As upstream, a volume that cannot be unstaged does not keep its pod. It stays in use, so it is not detached.</summary>
+    public bool HoldsPod(string folder) => records.Find(folder) is not null && !_unstageFailed.ContainsKey(folder);
+
     /// <param name="folder">The volume's folder in that of a pod that has ended.</param>
     public async Task TearDownAsync(string folder, CancellationToken cancel)
     {
@@ -79,18 +91,53 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         var driver = await DriverAsync(record.DriverName, cancel);
         using var locked = await _busy.EnterAsync(record.UniqueName, cancel);
         _published.TryRemove(folder, out _);
-        await UndoAsync(driver.CallAsync((plugin, options) => plugin.NodeUnpublishVolumeAsync(At(TargetIn(folder)), options), cancel));
-        if (record.StagingPath.Length > 0 && records.All.Count(r => r.UniqueName == record.UniqueName) == 1)
+        var (mayBeSetUp, isLast) = (!_neverStaged.ContainsKey(record.UniqueName), UsersOf(record) == 1);
+        if (mayBeSetUp)
+            await UndoAsync(driver.CallAsync((plugin, options) => plugin.NodeUnpublishVolumeAsync(At(TargetIn(folder)), options), cancel));
+        if (isLast && record.StagingPath is { Length: > 0 } staging)
         {
-            await UndoAsync(driver.CallAsync((plugin, options) => plugin.NodeUnstageVolumeAsync(At(record.StagingPath), options), cancel));
-            PodFolders.Delete(Path.GetDirectoryName(record.StagingPath)!);
+            if (mayBeSetUp)
+                await UnstageAsync(staging);
+            PodFolders.Delete(Path.GetDirectoryName(staging)!);
         }
+        if (isLast)
+            _neverStaged.TryRemove(record.UniqueName, out _);
         records.Remove(folder);
+        _unstageFailed.TryRemove(folder, out _);
+
+        async Task UnstageAsync(string path)
+        {
+            try
+            {
+                await UndoAsync(driver.CallAsync((plugin, options) => plugin.NodeUnstageVolumeAsync(At(path), options), cancel));
+            }
+            catch (RuntimeException)
+            {
+                _unstageFailed[folder] = true;
+                throw;
+            }
+        }
 
         Wire.VolumeAtPath At(string path) => new() { VolumeId = record.VolumeHandle, Path = environment.HostPaths.ToNode(path) };
     }
 
     private static string TargetIn(string folder) => Path.Combine(folder, "mount");
+
+    private int UsersOf(CsiRecord record) => records.All.Count(r => r.UniqueName == record.UniqueName);
+
+    private async Task StageAsync(CsiRecord record, CsiCalls calls, IDictionary<string, string> attachment, CancellationToken cancel)
+    {
+        var isFirst = _neverStaged.TryRemove(record.UniqueName, out _);
+        try
+        {
+            await calls.StageAsync(attachment, cancel);
+        }
+        catch (RuntimeException refused) when (isFirst && CsiDriver.FinalCodeOf(refused) is not null)
+        {
+            _neverStaged[record.UniqueName] = true;
+            throw;
+        }
+    }
 
     private static async Task UndoAsync(Task call)
     {
@@ -145,6 +192,8 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
     private async Task<bool> TryExpandAsync(CsiVolume volume, CsiCalls calls, CancellationToken cancel)
     {
         var (claim, size) = (volume.Claim!, volume.Spec.Capacity["storage"]);
+        if (!await TryReportAsync(ClaimExpansion.Started(claim)))
+            return false;
         try
         {
             await calls.ExpandAsync(size.ToInt64(), cancel);
@@ -152,7 +201,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
         catch (Exception e) when (e is RuntimeException or HttpOperationException)
         {
             Warn(e);
-            await TryReportAsync(ClaimExpansion.Failed(claim, e, environment.Time.GetUtcNow().UtcDateTime));
+            await TryReportAsync(ClaimExpansion.Failed(claim, size.ToInt64(), e, environment.Time.GetUtcNow().UtcDateTime));
             return false;
         }
         if (!await TryReportAsync(ClaimExpansion.Finished(claim, size)))
@@ -165,7 +214,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             try
             {
                 if (patch is not null)
-                    await api.Resources<V1PersistentVolumeClaim>()
+                    claim = await api.Resources<V1PersistentVolumeClaim>()
                         .MergePatchAsync(claim.Namespace(), claim.Name(), patch, cancel, "status");
                 return true;
             }
