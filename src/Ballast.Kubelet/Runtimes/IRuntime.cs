@@ -125,6 +125,9 @@ internal sealed class RuntimeException(string message, Exception? inner = null) 
     /// <summary>It comes from what the pod asks for, and says nothing about the node's health.</summary>
     public bool IsPodsOwn { get; private init; }
 
+    /// <summary>The node has no room to attach a volume of a pod that does not run yet.</summary>
+    public bool IsAttachLimit { get; init; }
+
     /// <summary>A command was run, and did not end in time.</summary>
     public bool IsCommandTimeout { get; private init; }
 

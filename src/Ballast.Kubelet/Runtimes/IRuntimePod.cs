@@ -35,8 +35,9 @@ internal interface IRuntimePod
     Task<PodFailure?> RefusalAsync(V1Pod pod, CancellationToken cancel) => Task.FromResult<PodFailure?>(null);
 
     /// <summary>Makes what the pod needs of the node and does not have yet, such as volumes.</summary>
-    /// <exception cref="RuntimeException">It cannot; an event has said why.</exception>
-    Task PrepareAsync(V1Pod pod, CancellationToken cancel) => Task.CompletedTask;
+    /// <returns>Why the node gives the pod up; otherwise null.</returns>
+    /// <exception cref="RuntimeException">It cannot yet; an event has said why.</exception>
+    Task<PodFailure?> PrepareAsync(V1Pod pod, CancellationToken cancel) => Task.FromResult<PodFailure?>(null);
 
     /// <summary>Before every sandbox: gives the pod what it gets for itself, such as devices.</summary>
     /// <inheritdoc cref="Allocations.IResourceManager.AllocateAsync"/>

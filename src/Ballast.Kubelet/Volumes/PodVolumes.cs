@@ -44,6 +44,9 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
     /// <summary>How long a change of a ConfigMap or a Secret may take to be seen; upstream's period.</summary>
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>As upstream. A rejected pod never starts, and a volume that is being detached may soon make room.</summary>
+    private static readonly TimeSpan AttachPatience = TimeSpan.FromMinutes(2);
+
     private const UnixFileMode ForEveryone = (UnixFileMode)0b111_111_111;
 
     private readonly VolumeContent _content = new(environment.Objects, environment.Time, environment.Admission?.Allocatable)
@@ -54,6 +57,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
     private readonly ConcurrentDictionary<string, MountedVolume> _mounted = [];
     private ImagePuller? _puller;
     private (long At, string? Pod) _refreshed;
+    private long? _atAttachLimitSince;
 
     /// <summary>The volumes that are ready, by name. Safe to read from any thread.</summary>
     public IReadOnlyDictionary<string, MountedVolume> Mounted => _mounted;
@@ -85,8 +89,9 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
         );
 
     /// <summary>Makes what is not there yet.</summary>
+    /// <returns>A rejection if the node has no room for a volume, so that the pod's successor can go to another node.</returns>
     /// <exception cref="RuntimeException">A volume cannot be made; the message names it.</exception>
-    public async Task PrepareAsync(V1Pod pod, CancellationToken cancel)
+    public async Task<PodFailure?> PrepareAsync(V1Pod pod, CancellationToken cancel)
     {
         // The runtime would make an empty folder in the place of one that has vanished.
         foreach (var lost in _mounted.Where(v => v.Value.Claim?.Kind == LocalVolumes.Kind && !Path.Exists(v.Value.Path)))
@@ -97,9 +102,15 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
         try
         {
             await PrepareAllAsync(pod, missing, cancel);
+            _atAttachLimitSince = null;
+            return null;
         }
         catch (RuntimeException e)
         {
+            var isAtLimit = e.InnerException is RuntimeException { IsAttachLimit: true };
+            _atAttachLimitSince = isAtLimit ? _atAttachLimitSince ?? environment.Time.GetTimestamp() : null;
+            if (_atAttachLimitSince is { } since && environment.Time.GetElapsedTime(since) >= AttachPatience)
+                return new PodFailure("VolumeAttachmentLimitExceeded", e.Message).AsRejection();
             environment.Events.Record(pod, null, EventType.Warning, "FailedMount", e.Message);
             // Only a folder that the node has lost is the node's to answer for.
             throw e.InnerException is DirectoryNotFoundException ? e : e.AsPodsOwn();

@@ -31,6 +31,7 @@ internal sealed class VolumeManager
     private readonly NfsVolumes _nfs;
     private readonly CsiDrivers _drivers = new();
     private readonly CsiRecords _records;
+    private readonly AttachLimits _limits;
     private readonly CsiVolumes _csi;
     private readonly SinglePodVolumes _singlePod;
 
@@ -41,7 +42,8 @@ internal sealed class VolumeManager
         (_node, _paths, _nfs) = (node, environment.HostPaths, environment.Nfs);
         _local = new(api, _node, environment, _logger) { IsInUse = IsInUse };
         _records = new(_folders, _logger);
-        _csi = new(api, _node, _drivers, _records, environment);
+        _limits = new(api, _drivers, _time, _logger);
+        _csi = new(api, _node, _drivers, _records, _limits, environment);
         _singlePod = new(_folders);
     }
 
@@ -130,6 +132,7 @@ internal sealed class VolumeManager
                 ("volume reports", token => reports.RunAsync(1, token)),
                 ("volume deletions", token => deletions.RunAsync(1, token)),
                 ("volume records", token => records.RunAsync(1, token)),
+                ("volume limits", _limits.RunAsync),
                 ("volume releases", RunReleasesAsync),
             ],
             _logger,

@@ -38,6 +38,10 @@ public abstract class KubeletWithVolumes : WholeKubelet, IAsyncLifetime
 
     private protected StatusCode Expansion { get; set; }
 
+    private protected long MaxVolumes { get; set; }
+
+    private protected static string AttachmentName => "csi-" + Convert.ToHexStringLower(SHA256.HashData("disk-1disksnode-1"u8));
+
     async ValueTask IAsyncLifetime.InitializeAsync()
     {
         Directory.CreateDirectory(Folder["plugins_registry"]);
@@ -84,6 +88,7 @@ public abstract class KubeletWithVolumes : WholeKubelet, IAsyncLifetime
         Wire.Capability[] capabilities = [Wire.Capability.StageUnstageVolume, Wire.Capability.ExpandVolume, Wire.Capability.GetVolumeStats];
         return method switch
         {
+            _ when method == Failing => throw new RpcException(new(Failure, "out of order")),
             "GetInfo" => new PluginRegistration.V1.PluginInfo
             {
                 Type = "CSIPlugin",
@@ -93,6 +98,7 @@ public abstract class KubeletWithVolumes : WholeKubelet, IAsyncLifetime
             "NodeGetInfo" => new Wire.NodeGetInfoResponse
             {
                 NodeId = "i-1",
+                MaxVolumesPerNode = MaxVolumes,
                 AccessibleTopology = new() { Segments = { ["disks/zone"] = "a" } },
             },
             "NodeGetCapabilities" => new Wire.NodeGetCapabilitiesResponse
@@ -119,7 +125,6 @@ public abstract class KubeletWithVolumes : WholeKubelet, IAsyncLifetime
             },
             "NodeUnpublishVolume" when IsStuck => throw new RpcException(new(StatusCode.Internal, "target is busy")),
             "NodeExpandVolume" when Expansion != StatusCode.OK => throw new RpcException(new(Expansion, "no room")),
-            _ when method == Failing => throw new RpcException(new(Failure, "out of order")),
             _ => new Wire.Nothing(),
         };
     }
@@ -137,9 +142,15 @@ public abstract class KubeletWithVolumes : WholeKubelet, IAsyncLifetime
 
     private protected async Task AttachAsync()
     {
-        var name = "csi-" + Convert.ToHexStringLower(SHA256.HashData("disk-1disksnode-1"u8));
-        await CreateAsync<V1VolumeAttachment>($$"""{metadata: {name: {{name}} } }""");
-        await StatusAsync<V1VolumeAttachment>(null, name, """{"attached":true,"attachmentMetadata":{"lun":"7"}}""");
+        await CreateAttachmentAsync();
+        await ReportAttachedAsync();
+    }
+
+    private protected Task CreateAttachmentAsync() => CreateAsync<V1VolumeAttachment>($$"""{metadata: {name: {{AttachmentName}} } }""");
+
+    private protected async Task ReportAttachedAsync()
+    {
+        await StatusAsync<V1VolumeAttachment>(null, AttachmentName, """{"attached":true,"attachmentMetadata":{"lun":"7"}}""");
         await StatusAsync<V1Node>(null, "node-1", $$"""{"volumesAttached":[{"name":"{{UniqueName}}"}]}""");
     }
 

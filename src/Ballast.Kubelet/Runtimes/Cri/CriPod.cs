@@ -51,7 +51,7 @@ internal sealed class CriPod : IRuntimePod
     public Task<PodFailure?> RefusalAsync(V1Pod pod, CancellationToken cancel) =>
         PodSupport.RefusalAsync(pod, _runtime, _environment.Node, _startedBefore ??= pod.Status?.StartTime is not null, cancel);
 
-    public Task PrepareAsync(V1Pod pod, CancellationToken cancel) => _volumes.PrepareAsync(pod, cancel);
+    public Task<PodFailure?> PrepareAsync(V1Pod pod, CancellationToken cancel) => _volumes.PrepareAsync(pod, cancel);
 
     public async Task<PodFailure?> AllocateAsync(V1Pod pod, CancellationToken cancel)
     {

@@ -17,7 +17,8 @@ internal sealed class ProcessPod(ProcessRuntime runtime, PodEnvironment environm
     public IReadOnlyDictionary<string, MountedVolume> Volumes => _volumes.Mounted;
 
     /// <summary>The runtime refuses pods of the API: nothing is made on the machine for them.</summary>
-    public Task PrepareAsync(V1Pod pod, CancellationToken cancel) => pod.IsStatic ? _volumes.PrepareAsync(pod, cancel) : Task.CompletedTask;
+    public async Task<PodFailure?> PrepareAsync(V1Pod pod, CancellationToken cancel) =>
+        pod.IsStatic ? await _volumes.PrepareAsync(pod, cancel) : null;
 
     public Task<PodSandboxConfig> ConfigureAsync(V1Pod pod, PodSandboxConfig sandbox, CancellationToken cancel) => Task.FromResult(sandbox);
 

@@ -11,6 +11,9 @@ internal sealed record CsiDriver(string Name, string Socket, Wire.NodeGetInfoRes
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
+    /// <summary>How many volumes it can attach to this node, as it said last. 0 is no limit.</summary>
+    public long MaxVolumes { get; set; } = Info.MaxVolumesPerNode;
+
     /// <exception cref="RuntimeException">The driver refused, or did not answer within two minutes.</exception>
     public Task<T> CallAsync<T>(Func<Wire.Node.NodeClient, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancel) =>
         PluginConnection.CallAsync(Socket, Timeout, (channel, options) => call(new(channel), options), cancel);
@@ -29,7 +32,11 @@ internal sealed record CsiDriver(string Name, string Socket, Wire.NodeGetInfoRes
 /// <summary>The drivers whose node-driver-registrar has registered them.</summary>
 internal sealed class CsiDrivers : IPluginHandler
 {
+    private readonly TaskCompletionSource _firstRegistered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public event Action? Changed;
+
+    public Task FirstRegistered => _firstRegistered.Task;
 
     /// <summary>Null until the first scan has finished.</summary>
     public IReadOnlyList<CsiDriver>? All { get; private set; }
@@ -54,6 +61,18 @@ internal sealed class CsiDrivers : IPluginHandler
     public void Update(IReadOnlyList<IPlugin> plugins)
     {
         All = [.. plugins.Cast<CsiDriver>()];
+        if (All.Count > 0)
+            _firstRegistered.TrySetResult();
+        Changed?.Invoke();
+    }
+
+    /// <summary>Does nothing if the driver is not on this node.</summary>
+    /// <exception cref="RuntimeException">It refused, or did not answer.</exception>
+    public async Task RefreshLimitAsync(string name, CancellationToken cancel)
+    {
+        if (Find(name) is not { } driver)
+            return;
+        driver.MaxVolumes = (await driver.CallAsync((node, options) => node.NodeGetInfoAsync(new(), options), cancel)).MaxVolumesPerNode;
         Changed?.Invoke();
     }
 }

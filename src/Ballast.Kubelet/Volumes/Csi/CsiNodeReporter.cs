@@ -7,7 +7,7 @@ namespace Ballast.Kubelet.Volumes.Csi;
 /// <summary>Tells the control plane which drivers this node has, and which attached volumes it must not detach.</summary>
 internal sealed class CsiNodeReporter(ApiClient api, OwnNode own, CsiDrivers drivers, CsiRecords records)
 {
-    private (string NodeUid, IReadOnlyList<CsiDriver> Drivers) _reported;
+    private (string NodeUid, IReadOnlyList<CsiDriver> Drivers, string Limits) _reported;
 
     public async Task ReportAsync(CancellationToken cancel)
     {
@@ -16,11 +16,15 @@ internal sealed class CsiNodeReporter(ApiClient api, OwnNode own, CsiDrivers dri
         var inUse = records.All.Where(r => r.Attachable).Select(r => r.UniqueName).ToHashSet();
         if (!inUse.SetEquals(node.Status?.VolumesInUse ?? []))
             await own.PatchAsync(new V1Node { Status = new() { VolumesInUse = [.. inUse] } }, cancel, "status");
-        if (drivers.All is not { } all || _reported == (node.Uid(), all))
+        if (drivers.All is not { } all)
+            return;
+        var entries = all.Select(EntryOf).ToList();
+        var state = (node.Uid(), all, string.Join(',', entries.Select(entry => entry.Allocatable?.Count)));
+        if (_reported == state)
             return;
         await LabelNodeAsync(node, all, cancel);
-        await WriteCsiNodeAsync(node, [.. all.Select(EntryOf)], cancel);
-        _reported = (node.Uid(), all);
+        await WriteCsiNodeAsync(node, entries, cancel);
+        _reported = state;
     }
 
     private async Task LabelNodeAsync(V1Node node, IReadOnlyList<CsiDriver> all, CancellationToken cancel)
@@ -68,15 +72,14 @@ internal sealed class CsiNodeReporter(ApiClient api, OwnNode own, CsiDrivers dri
             return;
         }
         known.Metadata.OwnerReferences = owner;
-        // An entry is immutable, so one that changed is removed first.
+        // Only an entry's limit can change, so one that differs otherwise is removed first.
         var unchanged = entries.IntersectBy((known.Spec?.Drivers ?? []).Select(Identity), Identity).ToList();
         known = await client.UpdateAsync(known with { Spec = new() { Drivers = unchanged } }, cancel);
         if (unchanged.Count < entries.Count)
             await client.UpdateAsync(known with { Spec = new() { Drivers = entries } }, cancel);
     }
 
-    private static string Identity(V1CSINodeDriver d) =>
-        $"{d.Name} {d.NodeID} {d.Allocatable?.Count} {string.Join(',', d.TopologyKeys ?? [])}";
+    private static string Identity(V1CSINodeDriver d) => $"{d.Name} {d.NodeID} {string.Join(',', d.TopologyKeys ?? [])}";
 
     private static V1CSINodeDriver EntryOf(CsiDriver driver) =>
         new()
@@ -84,6 +87,6 @@ internal sealed class CsiNodeReporter(ApiClient api, OwnNode own, CsiDrivers dri
             Name = driver.Name,
             NodeID = driver.Info.NodeId,
             TopologyKeys = driver.Info.AccessibleTopology?.Segments.Keys.Order(StringComparer.Ordinal).ToList(),
-            Allocatable = driver.Info.MaxVolumesPerNode > 0 ? new() { Count = int.CreateSaturating(driver.Info.MaxVolumesPerNode) } : null,
+            Allocatable = driver.MaxVolumes is > 0 and var limit ? new() { Count = int.CreateSaturating(limit) } : null,
         };
 }

@@ -17,7 +17,14 @@ namespace Ballast.Kubelet.Volumes.Csi;
 /// Takes CSI volumes through their life on a node: attached, staged, published, expanded, and back. Every call to a driver is idempotent,
 /// so after a failure or a restart the whole sequence is simply repeated. Safe for concurrent use.
 /// </summary>
-internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers, CsiRecords records, PodEnvironment environment)
+internal sealed class CsiVolumes(
+    ApiClient api,
+    OwnNode node,
+    CsiDrivers drivers,
+    CsiRecords records,
+    AttachLimits limits,
+    PodEnvironment environment
+)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
@@ -58,7 +65,8 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             if (!podRuns && UsersOf(record) == 0)
                 _neverStaged[record.UniqueName] = true;
             records.Add(folder, record);
-            var attachment = await AttachmentAsync(volume, record, cancel);
+            var mayMove = !podRuns && settings.NodeAllocatableUpdatePeriodSeconds is not null;
+            var attachment = await AttachmentAsync(volume, record, checksLimit: mayMove, cancel);
             await StageAsync(record, calls, attachment, cancel);
             await calls.PublishAsync(attachment, settings, cancel);
             if (!isInUse && volume.NeedsOwner(driver, settings.FsGroupPolicy))
@@ -68,7 +76,7 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             _published[folder] = true;
         }
         else if (settings.RequiresRepublish == true)
-            await calls.PublishAsync(await AttachmentAsync(volume, record, cancel), settings, cancel);
+            await calls.PublishAsync(await AttachmentAsync(volume, record, checksLimit: false, cancel), settings, cancel);
         if (expands && !volume.ReadOnly && NeedsExpansion(volume, record) && await TryExpandAsync(volume, calls, cancel))
             records.Add(folder, record with { Size = volume.Size });
         return new(TargetIn(folder), volume.ReadOnly)
@@ -162,7 +170,12 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
     }
 
     /// <summary>Waits until the volume is attached, and returns what the driver's controller says about the attachment.</summary>
-    private async Task<IDictionary<string, string>> AttachmentAsync(CsiVolume volume, CsiRecord record, CancellationToken cancel)
+    private async Task<IDictionary<string, string>> AttachmentAsync(
+        CsiVolume volume,
+        CsiRecord record,
+        bool checksLimit,
+        CancellationToken cancel
+    )
     {
         if (!record.Attachable)
             return new Dictionary<string, string>();
@@ -172,11 +185,20 @@ internal sealed class CsiVolumes(ApiClient api, OwnNode node, CsiDrivers drivers
             "the volume is not yet marked as in use in the node's status",
             cancel
         );
-        await WaitAsync(
-            () => node.Current?.Status?.VolumesAttached?.FirstOrDefault(v => v.Name == record.UniqueName),
-            "the volume is not attached according to the node's status",
-            cancel
-        );
+        try
+        {
+            await WaitAsync(
+                () => node.Current?.Status?.VolumesAttached?.FirstOrDefault(v => v.Name == record.UniqueName),
+                "the volume is not attached according to the node's status",
+                cancel
+            );
+        }
+        catch (RuntimeException) when (checksLimit)
+        {
+            if (await limits.IsExceededAsync(volume, node.Name, cancel))
+                throw new RuntimeException("the node has reached its volume attachment limit") { IsAttachLimit = true };
+            throw;
+        }
         var attachment = await api.Resources<V1VolumeAttachment>().GetAsync(null, volume.AttachmentName(node.Name), cancel);
         return attachment is { Status.Attached: true, Metadata.DeletionTimestamp: null }
             ? attachment.Status.AttachmentMetadata ?? new Dictionary<string, string>()
