@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Globalization;
 using System.Net;
 using Ballast.Client;
 using Ballast.Client.Events;
@@ -20,8 +18,7 @@ internal sealed class ServiceProxy
 {
     private static readonly ObjectKey Api = new("default", "kubernetes");
 
-    /// <summary>The Services to look at again, with the time of the pod change that is the cause, if known.</summary>
-    private readonly ConcurrentDictionary<ObjectKey, DateTimeOffset?> _changed = [];
+    private readonly ChangedServices _changed;
     private readonly FrontendClaims _claims = new();
     private readonly HashSet<Destination> _mayHaveStaleFlows = [];
     private readonly ProxyOptions _options;
@@ -59,6 +56,7 @@ internal sealed class ServiceProxy
     {
         (_options, _catalog, _nodes, _prober, _hostPorts, _interfaces) = (options, catalog, nodes, prober, hostPorts, interfaces);
         (_time, _log) = (context.Time, context.Logs.CreateLogger<ServiceProxy>());
+        _changed = new(_time.GetUtcNow());
         Loop = new("Service rules", options.MinSyncPeriod, options.SyncPeriod, context);
         _rules = new(options);
         _table = new(ServiceRules.Table, tools, repairs);
@@ -75,14 +73,14 @@ internal sealed class ServiceProxy
         _view = CurrentView();
 
         catalog.Services.AddHandler(service => Queue(ObjectKey.Of(service), ProxyMetrics.ServiceChanges));
-        catalog.Slices.AddHandler(SliceChanged, SliceUpdated, SliceChanged);
+        catalog.Slices.AddHandler(slice => SliceWritten(null, slice), SliceWritten, SliceLeft);
         catalog.Ranges.AddHandler(changed: _ => AddressesChanged());
         nodes.OnChange(AddressesChanged);
         hostPorts?.OnChange(Loop.Request);
         prober.Changed += Loop.Request;
         _balancer.Changed += () =>
         {
-            _changed.TryAdd(Api, null);
+            _changed.Add(Api);
             Loop.Request();
         };
     }
@@ -146,8 +144,8 @@ internal sealed class ServiceProxy
         var causes = new List<DateTimeOffset>();
         foreach (var key in keys.Union(affected))
         {
-            if (_changed.TryRemove(key, out var cause) && cause is not null)
-                causes.Add(cause.Value);
+            if (_changed.Take(key) is { } cause)
+                causes.Add(cause);
             Update(key);
         }
         // A table that is replaced must be whole, and a pause between syncs would make short transactions crawl.
@@ -301,23 +299,14 @@ internal sealed class ServiceProxy
         Loop.Request();
     }
 
-    private void SliceChanged(V1EndpointSlice slice) => Queue(ServiceCatalog.ServiceOf(slice), ProxyMetrics.EndpointChanges);
+    private void SliceLeft(V1EndpointSlice slice) => Queue(ServiceCatalog.ServiceOf(slice), ProxyMetrics.EndpointChanges);
 
-    private void SliceUpdated(V1EndpointSlice was, V1EndpointSlice now)
+    private void SliceWritten(V1EndpointSlice? was, V1EndpointSlice now)
     {
-        if (ServiceCatalog.ServiceOf(was) != ServiceCatalog.ServiceOf(now))
-            SliceChanged(was);
-        Queue(ServiceCatalog.ServiceOf(now), ProxyMetrics.EndpointChanges, CauseOf(now) == CauseOf(was) ? null : CauseOf(now));
+        if (was is not null && ServiceCatalog.ServiceOf(was) != ServiceCatalog.ServiceOf(now))
+            SliceLeft(was);
+        Queue(ServiceCatalog.ServiceOf(now), ProxyMetrics.EndpointChanges, _changed.CauseOf(was, now));
     }
-
-    private static DateTimeOffset? CauseOf(V1EndpointSlice slice) =>
-        DateTimeOffset.TryParse(
-            slice.GetAnnotation("endpoints.kubernetes.io/last-change-trigger-time"),
-            CultureInfo.InvariantCulture,
-            out var time
-        )
-            ? time
-            : null;
 
     private void Queue(ObjectKey service, ChangeMetrics changes, DateTimeOffset? cause = null)
     {
@@ -325,7 +314,7 @@ internal sealed class ServiceProxy
             AddressesChanged();
         changes.Add();
         ProxyMetrics.Queued(_time.GetUtcNow());
-        _changed.TryAdd(service, cause);
+        _changed.Add(service, cause);
         Loop.Request();
     }
 }
