@@ -64,7 +64,9 @@ public abstract class WireGuardTrafficTests<TLab>(TLab lab, string far4, string 
         var old = await Task.WhenAll(Ways.Select(way => ConnectAsync(way.From, way.Echo)));
         try
         {
-            foreach (var stage in new[] { WireGuardStage.Require, WireGuardStage.Off })
+            // node-1 learns the tunnel's MTU from its own old connections. Once it sends plain packets again, Linux holds the IPv6 packets
+            // that it forwards to that MTU too, so only on the way in does a datagram exceed it.
+            foreach (var (stage, datagram) in new[] { (WireGuardStage.Require, 1380), (WireGuardStage.Off, 1360) })
             {
                 var change = ReachAsync(stage);
                 while (!change.IsCompleted)
@@ -72,7 +74,7 @@ public abstract class WireGuardTrafficTests<TLab>(TLab lab, string far4, string 
                     foreach (var (way, socket) in Ways.Zip(old))
                         await Task.WhenAll(
                             EchoAsync(socket, size: 10_000),
-                            EchoAsync(way.From, way.Echo, SocketType.Dgram, size: 1380),
+                            EchoAsync(way.From, way.Echo, SocketType.Dgram, size: datagram),
                             Task.Delay(2, Cancel)
                         );
                 }
