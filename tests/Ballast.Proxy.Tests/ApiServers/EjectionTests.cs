@@ -4,6 +4,8 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Ballast.ComponentBase.Serving;
 using Ballast.Proxy.ApiServers;
+using Ballast.Proxy.Kernel;
+using Ballast.Proxy.Services;
 using Ballast.Proxy.Tests.Fixtures;
 using Ballast.Testing;
 using k8s.Models;
@@ -29,6 +31,11 @@ public sealed class EjectionTests(Lab lab) : LabTest(lab), IAsyncLifetime
     {
         _balancer = await PlainServer.StartAsync(new(IPAddress.Loopback, 0), WatchAsync, NullLoggerFactory.Instance);
         await Lab.StopAsync();
+        // The last test's endpoints, rules and flows lead to listeners that are closed.
+        await Api.EndpointsAsync("kubernetes", "", version: 4);
+        await Api.EndpointsAsync("kubernetes", "", version: 6);
+        await new NftTable(ServiceRules.Table, Lab["node-1"].Tools).DeleteAsync(Cancel);
+        await Lab["node-1"].RunAsync("conntrack", "--flush");
         Lab.Configure = options => options with { BalancerStatus = _balancer.Endpoint };
         Lab.Start(nodes: 1);
         await Api.PutAsync<V1Service>("kubernetes", "spec: {clusterIPs: [10.96.0.1, 'fd02::1'], ports: [{port: 443}]}");
@@ -188,7 +195,15 @@ public sealed class EjectionTests(Lab lab) : LabTest(lab), IAsyncLifetime
         {
             var client = Lab[from].Socket(SocketType.Stream);
             _sockets.Add(client);
-            await client.ConnectAsync(IPEndPoint.Parse(service)).WaitAsync(Patience.Seconds(10), Cancel);
+            try
+            {
+                await client.ConnectAsync(IPEndPoint.Parse(service)).WaitAsync(Patience.Seconds(10), Cancel);
+            }
+            catch (SocketException refused)
+            {
+                var flows = await Lab["node-1"].RunAsync("conntrack", "--dump");
+                Assert.Fail($"{from} to {service}: {refused.Message}\n{flows}\n{await Lab["node-1"].RunAsync("nft", "list", "ruleset")}");
+            }
             await Eventually.TrueAsync(() => IsAsked(wanted) || IsAsked(other), "a server has the connection");
             var chosen = IsAsked(wanted) ? wanted : other;
             _sockets.Add(await chosen.AcceptAsync(Cancel));
