@@ -42,6 +42,9 @@ public abstract class WireGuardTest<TLab>(TLab lab) : LabTest<TLab>(lab)
             await StoreAsync($"{stage}");
             foreach (var node in Nodes)
                 await ReportsAsync(node, new WireGuardStatus(stage).Annotation);
+            // If two handshakes cross, wireguard-go can report a session that carries nothing until the next one, 15 s later.
+            if (stage == WireGuardStage.Send && target == WireGuardStage.Require)
+                await Eventually.TrueAsync(async () => (await Lab["a"].AskAsync("10.244.2.2:8080", 1)).StartsWith('c'), "a working tunnel");
         } while (stage != target);
     }
 
