@@ -46,7 +46,7 @@ internal sealed class EventSeries(string name, DateTimeOffset first)
 
 /// <summary>
 /// client-go's spam protection: a repeated message increments a count, more than ten different messages of one kind within ten minutes are
-/// aggregated, and each object gets a burst of 25 events, then one every five minutes. Not thread-safe.
+/// aggregated, and each object gets a burst of 25 events of each type, then one every five minutes. Not thread-safe.
 /// </summary>
 internal sealed class EventCorrelator(TimeProvider time)
 {
@@ -58,7 +58,7 @@ internal sealed class EventCorrelator(TimeProvider time)
 
     private readonly LruCache<(EventKind, string), EventSeries> _series = new(MaxRemembered);
     private readonly LruCache<EventKind, Similar> _similar = new(MaxRemembered);
-    private readonly LruCache<(string, string, string), Bucket> _buckets = new(MaxRemembered);
+    private readonly LruCache<((string, string, string) Subject, string Type), Bucket> _buckets = new(MaxRemembered);
     private readonly Lock _naming = new();
     private long _lastName;
 
@@ -76,7 +76,7 @@ internal sealed class EventCorrelator(TimeProvider time)
         var shown = combined ? $"(combined from similar events): {message}" : message;
         var series = _series.GetOrAdd((kind, combined ? "" : message), _ => new(NextName(kind), time.GetUtcNow()));
         series.Count++;
-        return _buckets.GetOrAdd(kind.Subject, _ => new(now)).TryTake(time, now) ? (series, shown) : null;
+        return _buckets.GetOrAdd((kind.Subject, kind.Type), _ => new(now)).TryTake(time, now) ? (series, shown) : null;
     }
 
     /// <summary>The object's name and the time in nanoseconds, as upstream names events; never the same twice. Thread-safe.</summary>

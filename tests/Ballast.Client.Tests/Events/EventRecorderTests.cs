@@ -103,6 +103,16 @@ public sealed class EventRecorderTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_flood_of_warnings_does_not_silence_the_objects_normal_events()
+    {
+        for (var i = 0; i < 60; i++)
+            _recorder.Event(Pod, EventType.Warning, $"Reason{i}", "x");
+        _recorder.Event(Pod, EventType.Normal, "Killing", "x");
+        await SentAsync(26);
+        Assert.Single(await ListAsync(), sent => sent.Reason == "Killing");
+    }
+
+    [Fact]
     public async Task A_server_that_is_away_does_not_block_and_loses_nothing_that_is_soon_sent()
     {
         var away = true;
