@@ -11,7 +11,6 @@ internal static class ContainerFile
 {
     private const int O_WRONLY = 1;
     private const int O_CREAT = 0x40;
-    private const int O_TRUNC = 0x200;
     private const int O_NONBLOCK = 0x800;
     private const int O_CLOEXEC = 0x80000;
 
@@ -25,9 +24,10 @@ internal static class ContainerFile
     /// <exception cref="IOException">It cannot be opened at once.</exception>
     public static void Write(string path, ReadOnlySpan<byte> content)
     {
-        using var file = TryOpen(path, O_WRONLY | O_CREAT | O_TRUNC)
-            ?? throw new IOException($"{path}: {Marshal.GetLastPInvokeErrorMessage()}");
+        using var file = TryOpen(path, O_WRONLY | O_CREAT) ?? throw new IOException($"{path}: {Marshal.GetLastPInvokeErrorMessage()}");
+        // Truncating first would show a running container an empty file.
         RandomAccess.Write(file, content, 0);
+        RandomAccess.SetLength(file, content.Length);
     }
 
     private static SafeFileHandle? TryOpen(string path, int flags) =>
