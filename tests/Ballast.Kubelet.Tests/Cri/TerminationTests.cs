@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Ballast.Testing;
+using k8s.Models;
 
 namespace Ballast.Kubelet.Tests.Cri;
 
@@ -67,6 +68,41 @@ public sealed class TerminationTests : KubeletOnFakeCri
         var pod = await UntilApp(app => app.State.Terminated is { ExitCode: 137, Reason: "ContainerStatusUnknown" }, "its end");
         Assert.Equal(("Failed", "DeadlineExceeded"), (pod!.Status.Phase, pod.Status.Reason));
         await UntilEventAsync("DeadlineExceeded", "Pod was active on the node longer than the specified deadline");
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("restartPolicy: Always, startupProbe: {exec: {command: [started]}, initialDelaySeconds: 3600}")]
+    public async Task A_container_that_was_never_due_goes_on_waiting_when_its_pod_is_deleted(string init)
+    {
+        Fake.BeforeStop = stop => Fake.End(stop.ContainerId, 0, "Completed");
+        var app = await DeleteAsync(init, status => status.InitContainerStatuses[0].State.Running is not null);
+        Assert.Equal("PodInitializing", app.Waiting?.Reason);
+    }
+
+    [Fact]
+    public async Task A_container_that_was_due_after_a_sidecar_counts_as_killed_when_its_pod_is_deleted()
+    {
+        var app = await DeleteAsync("restartPolicy: Always", status => status.InitContainerStatuses[0].Started == true);
+        Assert.Equal("ContainerStatusUnknown", app.Terminated?.Reason);
+    }
+
+    /// <returns>The last state of a container that cannot start, in a pod with one init container.</returns>
+    private async Task<V1ContainerState> DeleteAsync(string init, Func<V1PodStatus, bool> when)
+    {
+        Run(Runtime);
+        var spec = k8s.KubernetesYaml.Deserialize<V1PodSpec>(
+            $$"""
+            nodeName: node-1
+            initContainers: [{name: init, image: image, {{init}} }]
+            containers: [{name: app, image: absent, imagePullPolicy: Never}]
+            """
+        );
+        await CreateAsync(pod => (pod.Metadata.Finalizers, pod.Spec) = (["example.com/kept"], spec));
+        await Until("default", "pod", pod => pod!.Status?.InitContainerStatuses is not null && when(pod.Status), "its init container");
+        await Pods.DeleteAsync("default", "pod", new() { GracePeriodSeconds = 600 }, Cancel);
+        var ended = await Until("default", "pod", pod => pod!.Metadata.DeletionGracePeriodSeconds == 0, "its end");
+        return ended!.Status.ContainerStatuses[0].State;
     }
 
     private async Task StartAsync(string spec, Action<string>? stopping = null)
