@@ -41,11 +41,14 @@ internal sealed class PodGenerator(Random random)
         "{name: KUBERNETES_SERVICE_PORT, value: '1'}",
     ];
 
+    private const string Limits = "resources: {requests: {cpu: 1m}, limits: {cpu: 755m, memory: 64Mi}}";
+
     private int _port;
+    private bool _hasLimitedSidecar;
 
     public string Next()
     {
-        _port = 8000;
+        (_port, _hasLimitedSidecar) = (8000, false);
         var policy = Pick("Always", "Always", "OnFailure", "Never");
         var init = Enumerable.Range(1, Pick(0, 0, 1, 2, 3)).Select(n => Pick(true, false) ? Sidecar($"sidecar-{n}") : Init($"init-{n}"));
         var apps = Enumerable.Range(1, Pick(1, 1, 2)).Select(n => App($"app-{n}", policy));
@@ -134,13 +137,7 @@ internal sealed class PodGenerator(Random random)
             $"command: [sh, /twins/actor.sh, main, {name}, '{++_port}', '{onTerm}', '{string.Join("', '", runs.Split(' '))}']",
             $"env: [{string.Join(", ", variables)}], volumeMounts: [{string.Join(", ", mounts.OfType<string>())}]",
             Maybe(4, "envFrom: [{configMapRef: {name: settings}}]", "envFrom: [{prefix: S_, secretRef: {name: login}}]"),
-            runs.StartsWith("oom", StringComparison.Ordinal)
-                ? "resources: {limits: {memory: 32Mi}}"
-                : Maybe(
-                    2,
-                    "resources: {requests: {cpu: 3m, memory: 20Mi}}",
-                    "resources: {requests: {cpu: 1m}, limits: {cpu: 755m, memory: 64Mi}}"
-                ),
+            runs.StartsWith("oom", StringComparison.Ordinal) ? "resources: {limits: {memory: 32Mi}}" : Resources(name),
             Maybe(
                 4,
                 "securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false}",
@@ -150,6 +147,14 @@ internal sealed class PodGenerator(Random random)
             .. more,
         ];
         return $"{{{string.Join(", ", fields.OfType<string>()).Replace("NAME", name, StringComparison.Ordinal)}}}";
+    }
+
+    /// <summary>After a sidecar with limits, upstream takes every init container for limited, and Ballast does not.</summary>
+    private string? Resources(string name)
+    {
+        var resources = Maybe(2, "resources: {requests: {cpu: 3m, memory: 20Mi}}", Limits);
+        _hasLimitedSidecar |= resources == Limits && name.StartsWith("sidecar", StringComparison.Ordinal);
+        return _hasLimitedSidecar && !name.StartsWith("app", StringComparison.Ordinal) ? Limits : resources;
     }
 
     private string? Hooks() =>

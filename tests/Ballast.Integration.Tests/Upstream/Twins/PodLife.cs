@@ -7,6 +7,8 @@ namespace Ballast.Integration.Tests.Upstream.Twins;
 /// <summary>Runs a pod on a twin until it is at rest, and deletes it. Writes down all that can be seen, a fact on each line.</summary>
 internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string name)
 {
+    private const int LongestFromLog = 2048;
+
     /// <summary>Between the restart backoffs of 8 and 16 s.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(14);
 
@@ -29,8 +31,8 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
         foreach (var container in Statuses(pod).Select(status => (string)status["name"]!))
         {
             _facts.AddRange((await LogAsync(container, "")).Select(line => $"at rest: log of {container}: {line}"));
-            // The first line tells which run it is.
-            _facts.Add($"at rest: previous log of {container}: {(await LogAsync(container, "&previous=true")).FirstOrDefault()}");
+            // The last line tells which run it is.
+            _facts.Add($"at rest: previous log of {container}: {(await LogAsync(container, "&previous=true")).LastOrDefault()}");
         }
         await NoteEventsAsync("at rest", _ => true);
         var before = File.ReadAllLines(Journal);
@@ -66,7 +68,9 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
         for (; ; await PauseAsync())
         {
             var pod = await cluster.GetAsync(PodPath);
-            var now = $"{pod["metadata"]!["resourceVersion"]} {new FileInfo(Journal).Length}";
+            // Not the whole status: upstream shows a backoff only at its next sync, seconds after the container's end.
+            var runs = Statuses(pod).Select(status => $"{status["restartCount"]} {status["started"]} {status["ready"]}");
+            var now = $"{pod["status"]!["phase"]} {string.Join(' ', runs)} {new FileInfo(Journal).Length}";
             if (now != last || IsStarting(pod))
                 (unchanged, last) = (Stopwatch.StartNew(), now);
             if (unchanged.Elapsed > Rest)
@@ -139,6 +143,10 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
                         $"{path}[{(item is JsonObject named ? named["name"] ?? named["type"] : null)?.ToString() ?? $"{index}"}]",
                         item
                     );
+                break;
+            // Where a log is cut depends on the lengths of names and addresses.
+            case JsonValue when $"{node}" is { Length: LongestFromLog } log:
+                _facts.Add($"{path} = a cut log that ends with {log.TrimEnd().Split('\n')[^1]}");
                 break;
             case not null:
                 _facts.Add($"{path} = {node.ToJsonString()}");
