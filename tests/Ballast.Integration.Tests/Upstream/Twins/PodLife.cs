@@ -8,6 +8,7 @@ namespace Ballast.Integration.Tests.Upstream.Twins;
 internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string name)
 {
     private const int LongestFromLog = 2048;
+    private const int Burst = 25;
 
     /// <summary>Between the restart backoffs of 8 and 16 s.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(14);
@@ -34,7 +35,7 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
             // The last line tells which run it is.
             _facts.Add($"at rest: previous log of {container}: {(await LogAsync(container, "&previous=true")).LastOrDefault()}");
         }
-        await NoteEventsAsync("at rest", _ => true);
+        NoteEvents("at rest", await EventsAsync());
         var before = File.ReadAllLines(Journal);
         // A postStart hook runs beside its container's first steps.
         foreach (var container in before.GroupBy(line => line.Split(' ')[0]))
@@ -43,7 +44,10 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
             );
 
         Flatten("deleted: status", (await DeleteAsync())["status"]);
-        await NoteEventsAsync("deleted", reason => reason is not ("Unhealthy" or "BackOff" or "Pulled"));
+        NoteEvents(
+            "deleted",
+            Unfiltered(await EventsAsync()).Where(item => $"{item["reason"]}" is not ("Unhealthy" or "BackOff" or "Pulled"))
+        );
         NoteSignals(File.ReadAllLines(Journal)[before.Length..]);
         await cluster.PatchAsync(PodPath, """{"metadata":{"finalizers":null}}""");
         return _facts.Select(fact => Anonymous(fact, pod));
@@ -119,13 +123,21 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
     private async Task<string[]> LogAsync(string container, string query) =>
         (await cluster.ReadAsync($"{PodPath}/log?container={container}{query}")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    private async Task NoteEventsAsync(string when, Func<string, bool> counts)
+    private async Task<IEnumerable<JsonNode>> EventsAsync() =>
+        (await cluster.GetAsync(twin.Path($"events?fieldSelector=involvedObject.name={name}")))["items"]!.AsArray().OfType<JsonNode>();
+
+    /// <summary>Once a type has used up the spam filter's burst, chance decides which of two simultaneous events is dropped.</summary>
+    private static IEnumerable<JsonNode> Unfiltered(IEnumerable<JsonNode> events) =>
+        events
+            .GroupBy(item => $"{item["type"]}")
+            .Where(type => type.Sum(item => (int?)item["count"] ?? 1) < Burst)
+            .SelectMany(type => type);
+
+    private void NoteEvents(string when, IEnumerable<JsonNode> events)
     {
-        var events = await cluster.GetAsync(twin.Path($"events?fieldSelector=involvedObject.name={name}"));
-        var facts = events["items"]!
-            .AsArray()
-            .Where(item => counts((string)item!["reason"]!))
-            .Select(item => $"event {item!["type"]} {item["reason"]} {item["involvedObject"]!["fieldPath"]}: {item["message"]}");
+        var facts = events.Select(item =>
+            $"event {item["type"]} {item["reason"]} {item["involvedObject"]!["fieldPath"]}: {item["message"]}"
+        );
         _facts.AddRange([.. facts.Where(fact => !_facts.Contains($"at rest: {fact}")).Select(fact => $"{when}: {fact}")]);
     }
 
@@ -134,7 +146,9 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
         switch (node)
         {
             case JsonObject fields:
-                foreach (var (key, value) in fields)
+                // containerd says Error if it learns of the exit before it learns of the OOM kill.
+                var isKilled = (int?)fields["exitCode"] == 137 && $"{fields["reason"]}" is "OOMKilled" or "Error";
+                foreach (var (key, value) in fields.Where(field => !(isKilled && field.Key == "reason")))
                     Flatten($"{path}.{key}", value);
                 break;
             case JsonArray items:
