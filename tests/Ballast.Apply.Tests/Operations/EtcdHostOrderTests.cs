@@ -18,7 +18,7 @@ public sealed class EtcdHostOrderTests : IAsyncLifetime
         etcd*DescribeStore*) echo "{\"Revision\": ${me#etcd}00, \"IsEtcdHost\": $(has own)}" ;;
         *DescribeStore*) echo "{\"ApiServer\": {\"Servers\": [\"https://192.0.2.1:2379\"], \"Ca\": \"\", \"IsHeld\": $(has held)}}" ;;
         *HoldControlPlane*) touch held; echo hold >>log; echo true ;;
-        *StartControlPlane*) echo start $(echo "$words" | grep -o '192[0-9.]*') >>log; echo true ;;
+        *StartControlPlane*) echo start $(echo "$words" | grep -o '192\.0\.2\.[0-9]*') >>log; echo true ;;
         *ReleaseControlPlane*) rm -f held; echo release >>log; echo true ;;
         *CheckChangeLock* | *AwaitControlPlane*) echo true ;;
         *FetchSnapshot*) install -D backup.db $(echo "$words" | grep -o '/var[^"]*'); echo true ;;
