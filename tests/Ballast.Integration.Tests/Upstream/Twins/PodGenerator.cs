@@ -8,6 +8,9 @@ namespace Ballast.Integration.Tests.Upstream.Twins;
 /// </summary>
 internal sealed class PodGenerator(Random random)
 {
+    /// <summary>The seconds of a preStop hook that outlasts every grace period.</summary>
+    public const int EndlessHook = 60;
+
     /// <summary>What the pods refer to.</summary>
     public static readonly (string Resource, string Yaml)[] Objects =
     [
@@ -162,7 +165,7 @@ internal sealed class PodGenerator(Random random)
             2,
             $"lifecycle: {{postStart: {Hook("NAME", "postStart", 1, 0)}}}",
             $"lifecycle: {{preStop: {Hook("NAME", "preStop", 1, Pick(0, 1))}}}",
-            $"lifecycle: {{preStop: {Hook("NAME", "preStop", 60, 0)}}}",
+            $"lifecycle: {{preStop: {Hook("NAME", "preStop", EndlessHook, 0)}}}",
             "lifecycle: {preStop: {sleep: {seconds: 2}}}"
         );
 

@@ -35,7 +35,8 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
             // The last line tells which run it is.
             _facts.Add($"at rest: previous log of {container}: {(await LogAsync(container, "&previous=true")).LastOrDefault()}");
         }
-        NoteEvents("at rest", await EventsAsync());
+        List<JsonNode> events = [.. await EventsAsync()];
+        NoteEvents("at rest", events.Where(item => !IsPastBackOff(item, pod)));
         var before = File.ReadAllLines(Journal);
         // A postStart hook runs beside its container's first steps.
         foreach (var container in before.GroupBy(line => line.Split(' ')[0]))
@@ -46,9 +47,9 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
         Flatten("deleted: status", (await DeleteAsync())["status"]);
         NoteEvents(
             "deleted",
-            Unfiltered(await EventsAsync()).Where(item => $"{item["reason"]}" is not ("Unhealthy" or "BackOff" or "Pulled"))
+            Unfiltered(await EventsAsync(), atRest: events).Where(item => $"{item["reason"]}" is not ("Unhealthy" or "BackOff" or "Pulled"))
         );
-        NoteSignals(File.ReadAllLines(Journal)[before.Length..]);
+        NoteSignals(File.ReadAllLines(Journal)[before.Length..], pod);
         await cluster.PatchAsync(PodPath, """{"metadata":{"finalizers":null}}""");
         return _facts.Select(fact => Anonymous(fact, pod));
     }
@@ -63,6 +64,19 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
         pod["spec"]!["volumes"]!.AsArray().All(volume => (string?)volume!["secret"]?["secretName"] != "absent")
             ? Statuses(pod).All(status => (string?)status["state"]!["waiting"]?["reason"] is "ContainerCreating" or "PodInitializing")
             : pod["status"]!["startTime"] is null;
+
+    /// <summary>Upstream tells of a backoff only if one of its syncs falls into it, and the first ones last 1 and 2 s.</summary>
+    private static bool IsPastBackOff(JsonNode item, JsonNode pod) =>
+        $"{item["reason"]}" == "BackOff"
+        && Statuses(pod)
+            .Any(status =>
+                $"{item["involvedObject"]!["fieldPath"]}".EndsWith($"{{{status["name"]}}}", StringComparison.Ordinal)
+                && status["state"]!["waiting"] is null
+            );
+
+    /// <summary>Its SIGTERM comes when the grace period is over, together with that of the sidecars.</summary>
+    private static bool HasEndlessHook(JsonNode container) =>
+        container["lifecycle"]?["preStop"]?["exec"]?["command"]?.AsArray().Any(word => $"{word}" == $"{PodGenerator.EndlessHook}") == true;
 
     private static Task PauseAsync() => Task.Delay(TimeSpan.FromSeconds(0.5), TestContext.Current.CancellationToken);
 
@@ -107,15 +121,14 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
     }
 
     /// <summary>Containers stop side by side, but each sidecar's signal comes after the end of those that need it.</summary>
-    private void NoteSignals(string[] lines)
+    private void NoteSignals(string[] lines, JsonNode pod)
     {
+        var awaited = pod["spec"]!["containers"]!.AsArray().Where(app => !HasEndlessHook(app!)).Select(app => $"{app!["name"]} end ");
         foreach (var container in lines.GroupBy(line => line.Split(' ')[0]))
             _facts.Add($"deleted: journal {string.Join(", ", container)}");
         foreach (var (at, term) in lines.Index().Where(line => SidecarTerm().IsMatch(line.Item)))
         {
-            var ended = lines
-                .Take(at)
-                .Where(line => line.Contains(" end ", StringComparison.Ordinal) && line.StartsWith("app", StringComparison.Ordinal));
+            var ended = lines.Take(at).Where(line => awaited.Any(end => line.StartsWith(end, StringComparison.Ordinal)));
             _facts.AddRange(ended.Select(end => $"deleted: {term} follows {end}"));
         }
     }
@@ -126,10 +139,14 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
     private async Task<IEnumerable<JsonNode>> EventsAsync() =>
         (await cluster.GetAsync(twin.Path($"events?fieldSelector=involvedObject.name={name}")))["items"]!.AsArray().OfType<JsonNode>();
 
-    /// <summary>Once a type has used up the spam filter's burst, chance decides which of two simultaneous events is dropped.</summary>
-    private static IEnumerable<JsonNode> Unfiltered(IEnumerable<JsonNode> events) =>
+    /// <summary>
+    /// Once a type has used up the spam filter's burst, chance decides which of two simultaneous events is dropped. A failing probe can
+    /// use it up on one twin just before the deletion, and on the other just after.
+    /// </summary>
+    private static IEnumerable<JsonNode> Unfiltered(IEnumerable<JsonNode> events, List<JsonNode> atRest) =>
         events
             .GroupBy(item => $"{item["type"]}")
+            .Where(type => type.Key != "Warning" || atRest.All(item => $"{item["reason"]}" != "Unhealthy"))
             .Where(type => type.Sum(item => (int?)item["count"] ?? 1) < Burst)
             .SelectMany(type => type);
 

@@ -17,7 +17,8 @@ fi
 view() {
   env | sort | sed 's/^/env /'
   echo "hostname $(hostname), $(id), in $(pwd), umask $(umask)"
-  sed 's/^/hosts /' /etc/hosts
+  # Upstream empties the file for a moment whenever another container of the pod starts.
+  until sed 's/^/hosts /' /etc/hosts | grep .; do sleep 1; done
   sed 's/^/resolv.conf /' /etc/resolv.conf
   grep -E '^(Cap(Eff|Bnd)|NoNewPrivs|Seccomp):' /proc/self/status
   grep -sH . /proc/self/oom_score_adj /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/cpu/cpu.cfs_quota_us \
