@@ -246,12 +246,7 @@ internal sealed class SchedulingLoop(
     /// <summary>A request whose response was lost may have been applied; only the API knows.</summary>
     private async Task<bool> WasBoundAfterAllAsync(PodInfo pod, string node, Exception error, CancellationToken cancel)
     {
-        if (
-            error is HttpOperationException
-            {
-                Response.StatusCode: < System.Net.HttpStatusCode.InternalServerError and not System.Net.HttpStatusCode.Conflict
-            }
-        )
+        if (!FailedWrites.MayBeApplied(error))
             return false;
         try
         {

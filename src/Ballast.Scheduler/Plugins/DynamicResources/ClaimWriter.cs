@@ -10,6 +10,7 @@ namespace Ballast.Scheduler.Plugins.DynamicResources;
 internal sealed class ClaimWriter(
     ResourceClient<Resourcev1ResourceClaim> api,
     Store<Resourcev1ResourceClaim> claims,
+    UnansweredAllocations unanswered,
     TimeSpan bindingTimeout,
     TimeProvider time
 )
@@ -45,30 +46,36 @@ internal sealed class ClaimWriter(
                         token
                     );
                 var allocation = isNew ? claim.Status.Allocation : now.Status!.Allocation;
-                return await api.UpdateStatusAsync(
-                    now with
+                var reserved = now with
+                {
+                    Status = (now.Status ?? new()) with
                     {
-                        Status = (now.Status ?? new()) with
+                        Allocation = allocation with
                         {
-                            Allocation = allocation with
-                            {
-                                AllocationTimestamp = allocation.AllocationTimestamp ?? WholeSeconds(time.GetUtcNow()),
-                            },
-                            ReservedFor =
-                            [
-                                // The cache may lack an earlier attempt's entry, and the API refuses a second one.
-                                .. now.Status?.ReservedFor?.Where(user => user.Uid != pod.Uid) ?? [],
-                                new()
-                                {
-                                    Resource = "pods",
-                                    Name = pod.Key.Name,
-                                    Uid = pod.Uid,
-                                },
-                            ],
+                            AllocationTimestamp = allocation.AllocationTimestamp ?? WholeSeconds(time.GetUtcNow()),
                         },
+                        ReservedFor =
+                        [
+                            // The cache may lack an earlier attempt's entry, and the API refuses a second one.
+                            .. now.Status?.ReservedFor?.Where(user => user.Uid != pod.Uid) ?? [],
+                            new()
+                            {
+                                Resource = "pods",
+                                Name = pod.Key.Name,
+                                Uid = pod.Uid,
+                            },
+                        ],
                     },
-                    token
-                );
+                };
+                try
+                {
+                    return await api.UpdateStatusAsync(reserved, token);
+                }
+                catch (Exception e) when (isNew && FailedWrites.MayBeApplied(e))
+                {
+                    unanswered.Add(reserved);
+                    throw;
+                }
             },
             cancel
         );

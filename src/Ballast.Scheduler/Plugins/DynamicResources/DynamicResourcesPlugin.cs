@@ -43,6 +43,7 @@ internal sealed class DynamicResourcesPlugin
     private readonly Store<V1Node> _nodes;
     private readonly IIndex<Resourcev1ResourceClaim> _byDevice;
     private readonly PendingAllocations _pending;
+    private readonly UnansweredAllocations _unanswered;
     private readonly ClaimWriter _writer;
     private readonly IDeviceSelector _selector;
     private readonly IEventRecorder _events;
@@ -60,13 +61,13 @@ internal sealed class DynamicResourcesPlugin
     )
     {
         var claims = informers.For<Resourcev1ResourceClaim>();
-        (_claims, _pending) = (new(claims.Store), new(claims));
+        (_claims, _pending, _unanswered) = (new(claims.Store), new(claims), new(claims, time));
         _byDevice = DeviceUse.IndexOn(claims.Store);
         _pools = new(informers.For<V1ResourceSlice>(), hasTaintRules ? informers.For<V1DeviceTaintRule>() : null);
         _classes = informers.For<V1DeviceClass>().Store;
         (_extended, _pods) = (new(_classes), client.Resources<V1Pod>());
         _nodes = informers.For<V1Node>().Store;
-        _writer = new(client.Resources<Resourcev1ResourceClaim>(), claims.Store, arguments.BindingTimeout, time);
+        _writer = new(client.Resources<Resourcev1ResourceClaim>(), claims.Store, _unanswered, arguments.BindingTimeout, time);
         (_selector, _events, _time) = (selector, events, time);
         _filterTimeout = arguments.FilterTimeout;
         Events =
@@ -117,7 +118,8 @@ internal sealed class DynamicResourcesPlugin
             else
                 return Status.Unresolvable(Name, problem!);
         }
-        var devices = new PodDevices(ready, open, _pools.Current, new(_byDevice, pending)) { SearchStarted = _time.GetTimestamp() };
+        var use = new DeviceUse(_byDevice, [.. pending, .. _unanswered.List().Where(sent => !IsWrittenFirst(sent, open, pod))]);
+        var devices = new PodDevices(ready, open, _pools.Current, use) { SearchStarted = _time.GetTimestamp() };
         state.Write(devices);
         state.Write(new DeviceSupply((resource, node) => Count(devices, resource, node)));
         return null;
@@ -417,6 +419,13 @@ internal sealed class DynamicResourcesPlugin
             return true;
         return claims.Any(c => c.Metadata.Uid == now.Metadata.Uid) && (old is null || !Json.Same(old.Status, now.Status));
     }
+
+    /// <summary>
+    /// Such a claim may get the devices of its unanswered write again: that write and the new one cannot both be applied, and the pod's
+    /// other claims are written only after this one. The claim for extended resources, which the pod owns, comes last.
+    /// </summary>
+    private static bool IsWrittenFirst(Resourcev1ResourceClaim claim, List<OpenClaim> open, PodInfo pod) =>
+        open is [var first, ..] ? first.Claim.Metadata.Uid == claim.Metadata.Uid : PodClaims.IsOwner(pod, claim);
 
     private static bool HasConditions(Resourcev1ResourceClaim claim) =>
         claim.Status.Allocation.Devices?.Results?.Any(r => r.BindingConditions is { Count: > 0 }) == true;

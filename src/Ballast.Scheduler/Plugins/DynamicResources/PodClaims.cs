@@ -40,6 +40,6 @@ internal sealed class PodClaims(Store<Resourcev1ResourceClaim> claims)
         return (found, null);
     }
 
-    private static bool IsOwner(PodInfo pod, Resourcev1ResourceClaim claim) =>
+    public static bool IsOwner(PodInfo pod, Resourcev1ResourceClaim claim) =>
         claim.Metadata.OwnerReferences?.Any(o => o.Controller == true && o.Uid == pod.Uid) == true;
 }

@@ -504,8 +504,8 @@ public sealed class DynamicResourcesTests : IAsyncDisposable
     [Fact]
     public async Task A_second_attempt_does_not_reserve_a_claim_twice()
     {
-        var store = _cluster.Informers.For<Resourcev1ResourceClaim>().Store;
-        var writer = new ClaimWriter(_cluster.Client.Resources<Resourcev1ResourceClaim>(), store, TimeSpan.Zero, _time);
+        var (api, claims) = (_cluster.Client.Resources<Resourcev1ResourceClaim>(), _cluster.Informers.For<Resourcev1ResourceClaim>());
+        var writer = new ClaimWriter(api, claims.Store, new(claims, _time), TimeSpan.Zero, _time);
         var claim = (await _cluster.CreateAsync(Claim("c", Request()))) with { Status = new() { Allocation = new() } };
         await _cluster.StartAsync();
         foreach (var isNew in (bool[])[true, false])
