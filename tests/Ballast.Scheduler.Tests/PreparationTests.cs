@@ -184,10 +184,11 @@ public sealed class PreparationTests : IAsyncDisposable
     [Fact]
     public async Task A_pod_waits_for_its_ResourceClaim_and_gets_the_devices_with_the_node()
     {
-        await StartAsync();
+        // Before the start: each resource has its own watch, so the scheduler could see the claim before the devices.
         await _cluster.CreateAsync(Devices.Class(selector: $"device.attributes['{Devices.Driver}'].model == 'large'"));
         await _cluster.CreateAsync(Devices.Slice("a", Devices.Device("1")));
         await _cluster.CreateAsync(Devices.Slice("b", Devices.Device("1", "large")));
+        await StartAsync();
         await _cluster.CreateAsync(Devices.Pod("p", "c"));
         await _cluster.CreateAsync(Devices.Claim("c", Devices.Request()));
         await Eventually.TrueAsync(async () => (await GetAsync<V1Pod>("p")).Spec.NodeName == "b", "the pod is bound");
