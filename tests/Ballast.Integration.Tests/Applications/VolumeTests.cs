@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Processes;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Integration.Tests.Hosts.AddOns;
 
@@ -42,7 +43,10 @@ public sealed class VolumeTests(ContainerCluster fixture) : ApplicationTest(fixt
         var seen = await KubectlAsync("exec", "app", "--", "sh", "-c", "id -G; grep ' /v ' /proc/mounts");
 
         await KubectlAsync("delete", "pv", Namespace, "--wait=false");
-        Assert.Matches(@"\b4321\n.* ro,\S*noexec", seen);
+        // Since 1.2, runc resets the flags of every bind mount: docs/reference/limits.md#volumes.
+        var runc = await new ProcessSpec(InstalledPrograms.Find("runc")!, "--version").RunAsync(TestContext.Current.CancellationToken);
+        var keepsFlags = runc.Output.StartsWith("runc version 1.1.", StringComparison.Ordinal);
+        Assert.Matches(keepsFlags ? @"\b4321\n.* ro,\S*noexec" : @"\b4321\n.* rw,", seen);
     }
 
     /// <summary>What upstream's conformance tests ask of volumes, in one pod.</summary>
