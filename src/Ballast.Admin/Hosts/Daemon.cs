@@ -197,6 +197,8 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
                     ticks=$((ticks + 1))
                   done ) &
                 renewal=$!
+                # Right after the fork it loses a SIGTERM, and if it were left it would pass for this script.
+                trap 'kill -KILL "$renewal" 2>/dev/null; wait "$renewal" 2>/dev/null' EXIT
                 """;
 
     private static string Quote(string word) => $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
