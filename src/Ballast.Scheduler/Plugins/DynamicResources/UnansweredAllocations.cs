@@ -27,10 +27,13 @@ internal sealed class UnansweredAllocations(Informer<Resourcev1ResourceClaim> cl
     {
         lock (_lock)
         {
-            _writes.RemoveAll(write => IsDecided(write.Claim) || time.GetElapsedTime(write.Since) > Expiry);
+            _writes.RemoveAll(write => IsDecided(write.Claim) || HasExpired(write.Since));
             return [.. _writes.Select(write => write.Claim)];
         }
     }
+
+    // Without a watch, an unchanged claim says nothing about the write.
+    private bool HasExpired(long since) => !claims.IsInterrupted && time.GetElapsedTime(since) > Expiry;
 
     // Once the cache has a later version, it shows what became of the write, and the API would refuse a late one.
     private bool IsDecided(Resourcev1ResourceClaim sent) =>

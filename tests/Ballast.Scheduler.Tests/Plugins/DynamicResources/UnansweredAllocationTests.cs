@@ -82,6 +82,22 @@ public sealed class UnansweredAllocationTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_scheduler_that_has_lost_its_watch_goes_on_holding_the_device()
+    {
+        var claims = _cluster.Informers.For<Resourcev1ResourceClaim>();
+        await StartAsync();
+        AnswerStatusWrites(HttpStatusCode.GatewayTimeout);
+        await FailToBindAsync();
+        _cluster.Api.Intercept = (_, _) => throw new HttpRequestException("no route");
+        _cluster.Api.EndWatches(cleanly: false);
+        await Eventually.TrueAsync(() => claims.IsInterrupted, "the watch is lost");
+
+        _time.Advance(TimeSpan.FromHours(1));
+
+        Assert.Equal(Taken, Filter("next"));
+    }
+
+    [Fact]
     public async Task A_refusal_frees_the_device_at_once()
     {
         await StartAsync();
