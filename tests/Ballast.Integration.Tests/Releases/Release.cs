@@ -27,6 +27,9 @@ internal sealed record Release(string Format)
     /// <summary>Whether it has rotated all keys, and revoked a certificate. The credentials are in <see cref="Home"/>.</summary>
     public bool HasRotations => Formats.SkipWhile(format => format != "7").Contains(Format);
 
+    /// <summary>Whether its cluster has a run in the history of <c>apply</c>.</summary>
+    public bool HasHistory => Formats.SkipWhile(format => format != "8").Contains(Format);
+
     public string FileOf(string name) => Path.Combine(Records, $"format-{Format}", name);
 
     /// <summary>The lines <c>COMMAND: WORDS</c> of a record.</summary>

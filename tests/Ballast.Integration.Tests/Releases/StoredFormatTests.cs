@@ -1,5 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ballast.Admin;
+using Ballast.Apply.Agent;
+using Ballast.Client;
 using Ballast.ComponentBase.Processes;
 using Ballast.Integration.Tests.Clusters;
 
@@ -8,9 +11,14 @@ namespace Ballast.Integration.Tests.Releases;
 /// <summary>What was stored opens whole: the folder of a cluster, a backup and its change log, as each released build wrote them.</summary>
 public sealed class StoredFormatTests
 {
+    private const string WireGuardArchive = "wireguard.tar.gz";
+
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
     public static TheoryData<string> Earlier => [.. Release.Formats.SkipLast(1)];
+
+    public static TheoryData<string> WithWireGuard =>
+        [.. Release.Formats.Where(format => File.Exists(new Release(format).FileOf(WireGuardArchive)))];
 
     [Fact]
     [Trait("Category", "Smoke")]
@@ -29,6 +37,26 @@ public sealed class StoredFormatTests
     [Trait("Category", "Long")]
     [MemberData(nameof(Earlier))]
     public Task An_earlier_release_upgrades_and_is_restored(string format) => StartUpgradeAndRestoreAsync(format);
+
+    [Theory]
+    [MemberData(nameof(WithWireGuard))]
+    public async Task A_release_with_WireGuard_still_encrypts_after_its_start_and_its_upgrade(string format)
+    {
+        await using var cluster = await OpenAsync(new(format), WireGuardArchive);
+        await EncryptsAsync();
+
+        (await cluster.BallastAsync(Timeout, "upgrade", "apply", "--yes")).MustSucceed();
+
+        await EncryptsAsync();
+
+        // The Nodes were stored with their stage, so only a status without a complaint shows that the tunnels are up.
+        async Task EncryptsAsync()
+        {
+            const string Stages = @"jsonpath={.items[*].metadata.annotations.ballast\.dev/wireguard-status}";
+            await TestCluster.EventuallyAsync(async () => (await cluster.BallastAsync("status")).Code == 0, Timeout, "nothing is wrong");
+            Assert.Equal("Require Require", await cluster.KubectlAsync("get", "nodes", "-o", Stages));
+        }
+    }
 
     private static async Task StartUpgradeAndRestoreAsync(string format)
     {
@@ -89,6 +117,16 @@ public sealed class StoredFormatTests
         }
     }
 
+    /// <summary>A line that this build could not read would be a warning, and no longer keep an old file from being applied.</summary>
+    private static async Task ReadsTheHistoryOfApplyAsync(TestCluster cluster)
+    {
+        using var api = ClientFactory.Create(cluster.Kubeconfig, "test");
+        var history = await RecordApply.HistoryAsync(api, new Substeps(Assert.Fail), TestContext.Current.CancellationToken);
+        var run = Assert.Single(history);
+        Assert.Equal(("ops@laptop", "0123456789ab", "nfs-common"), (run.User, run.File, Assert.Single(run.Packages)));
+        Assert.Equal("a loss", run.Losses["0.12.0"]);
+    }
+
     /// <summary>A release that this build took for another's, or for changed, would be refused or run its hooks again.</summary>
     private static async Task KnowsItsChartAsync(TestCluster cluster, Release release)
     {
@@ -114,7 +152,7 @@ public sealed class StoredFormatTests
         Assert.Equal("backup", await cluster.KubectlAsync("get", "configmap/later", "-o", "jsonpath={.data.after}"));
     }
 
-    private static async Task<TestCluster> OpenAsync(Release release)
+    private static async Task<TestCluster> OpenAsync(Release release, string archive = "stored.tar.gz")
     {
         var cluster = TestCluster.In(release.Home, "released");
         if (Directory.Exists(release.Home))
@@ -122,7 +160,7 @@ public sealed class StoredFormatTests
         Directory.CreateDirectory(release.Home);
         try
         {
-            (await Shell.RunAsync("tar", ["-xzf", release.FileOf("stored.tar.gz"), "-C", release.Home])).MustSucceed();
+            (await Shell.RunAsync("tar", ["-xzf", release.FileOf(archive), "-C", release.Home])).MustSucceed();
             // The recorded certificates expire a year after their release.
             (await cluster.BallastAsync("certs", "renew", "all")).MustSucceed();
             await cluster.StartAsync();
@@ -148,6 +186,8 @@ public sealed class StoredFormatTests
             Assert.Equal($"{uid} back", await GetAsync("configmap/undone", "{.metadata.uid} {.data.state}"));
         if (release.HasRotations)
             await RefusesOnlyWhatWasEndedAsync(cluster, release);
+        if (release.HasHistory)
+            await ReadsTheHistoryOfApplyAsync(cluster);
 
         Task<string> GetAsync(string name, string fields) => cluster.KubectlAsync("get", name, "-o", $"jsonpath={fields}");
     }

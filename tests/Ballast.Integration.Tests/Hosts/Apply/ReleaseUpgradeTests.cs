@@ -8,7 +8,7 @@ namespace Ballast.Integration.Tests.Hosts.Apply;
 [Trait("Category", "Long")]
 public sealed class ReleaseUpgradeTests
 {
-    private const string LastRelease = "d29bebf8";
+    private const string LastRelease = "bf876702";
 
     /// <summary>0.10.0 can neither revoke a certificate nor rotate a key.</summary>
     private const string BeforeRevocations = "ecc67d78";

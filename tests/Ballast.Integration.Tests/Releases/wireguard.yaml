@@ -1,0 +1,2 @@
+# The cluster of a record's wireguard.tar.gz.
+networks: {encryption: wireguard}
