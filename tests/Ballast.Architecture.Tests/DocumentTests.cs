@@ -41,6 +41,31 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
+    public void Every_package_of_the_program_has_a_test_that_runs_the_program()
+    {
+        var rows = File.ReadLines(Path.Combine(Repository.Root.FullName, "docs/decisions/0080-native-packages.md"))
+            .Where(line => line.StartsWith('|'))
+            .Select(line => line.Split('|'))
+            .ToList();
+        var tested = rows.SelectMany(row => row[1].Split(',', StringSplitOptions.TrimEntries)).ToHashSet();
+        var tests = Repository.Projects("tests").Single(project => project.Name == "Ballast.Integration.Tests").Sources.ToList();
+        Repository.AssertNone(
+            from project in Directory.GetFiles(Path.Combine(Repository.Root.FullName, "src"), "*.csproj", SearchOption.AllDirectories)
+            where !project.Contains("TestClusters", StringComparison.Ordinal)
+            from package in XDocument.Load(project).Descendants("PackageReference")
+            let name = package.Attribute("Include")!.Value
+            where !tested.Contains(name)
+            select $"{name} has no row in decision 80"
+        );
+        Repository.AssertNone(
+            from row in rows
+            from name in row[2].Split('`').Where(word => word.EndsWith("Tests", StringComparison.Ordinal))
+            where !tests.Exists(source => source.Text.Contains($"class {name}", StringComparison.Ordinal))
+            select $"decision 80 names {name}, which is no class of cluster tests"
+        );
+    }
+
+    [Fact]
     public void Every_decision_is_numbered_dated_and_listed()
     {
         var folder = new DirectoryInfo(Path.Combine(Repository.Root.FullName, "docs/decisions"));

@@ -1,5 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using Amazon.Runtime;
 using Amazon.Runtime.CredentialManagement;
+using Amazon.SecurityToken;
 using Ballast.Admin;
 
 namespace Ballast.Backups.Targets;
@@ -113,6 +115,9 @@ internal sealed class S3Credentials : AWSCredentials
     private static bool IsIndirect(S3Profile profile) =>
         (profile["role_arn"] ?? profile["credential_source"] ?? profile["credential_process"]) is not null;
 
+    /// <remarks>To assume a role, the SDK makes a client of STS by reflection. The native program has only what is named here.</remarks>
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceClient))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceConfig))]
     private static AWSCredentials Made(string what, Func<AWSCredentials> make)
     {
         try

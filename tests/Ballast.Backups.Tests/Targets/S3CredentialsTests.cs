@@ -2,6 +2,7 @@ using Amazon.Runtime.Internal;
 using Amazon.Util;
 using Ballast.Admin;
 using Ballast.Backups.Targets;
+using Ballast.Testing.S3;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.Backups.Tests.Targets;
@@ -11,10 +12,6 @@ namespace Ballast.Backups.Tests.Targets;
 [Collection(nameof(S3CredentialsTests))]
 public sealed class S3CredentialsTests : IAsyncLifetime
 {
-    private const string Role = """
-        {"Code":"Success","AccessKeyId":"role","SecretAccessKey":"s","Token":"t","Expiration":"2099-01-01T00:00:00Z"}
-        """;
-
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<string, string?> _before = [];
     private ScriptedServer _s3 = null!;
@@ -96,15 +93,7 @@ public sealed class S3CredentialsTests : IAsyncLifetime
     [InlineData(true)]
     public async Task The_instance_role_is_asked_for_once_and_with_a_token(bool byFile)
     {
-        await using var metadata = await ScriptedServer.StartAsync(http =>
-            (http.Request.Path.Value!.TrimEnd('/'), http.Request.Headers["x-aws-ec2-metadata-token"].ToString()) switch
-            {
-                ("/latest/api/token", _) => http.Response.WriteAsync("v2"),
-                ("/latest/meta-data/iam/security-credentials", "v2") => http.Response.WriteAsync("backups"),
-                ("/latest/meta-data/iam/security-credentials/backups", "v2") => http.Response.WriteAsync(Role),
-                _ => ScriptedServer.RefuseAsync(http, 401, "Unauthorized"),
-            }
-        );
+        await using var metadata = await ScriptedServer.InstanceMetadataAsync();
         Set("AWS_EC2_METADATA_SERVICE_ENDPOINT", metadata.Url);
         using var target = BackupTarget.Open($"{_s3.Url}/bucket", byFile ? Write(InstanceRole.Profile) : null);
         await target.ListAsync(Cancel);
@@ -128,7 +117,7 @@ public sealed class S3CredentialsTests : IAsyncLifetime
     [Fact]
     public async Task A_container_gets_credentials_from_its_agent()
     {
-        await using var agent = await ScriptedServer.StartAsync(http => http.Response.WriteAsync(Role));
+        await using var agent = await ScriptedServer.StartAsync(http => http.Response.WriteAsync(ScriptedServer.Role));
         Set("AWS_CONTAINER_CREDENTIALS_FULL_URI", $"{agent.Url}/v1/credentials");
         Set("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", Write("pod"));
         Assert.Equal(("role", "us-east-1", "t"), await SignerAsync());
@@ -147,11 +136,7 @@ public sealed class S3CredentialsTests : IAsyncLifetime
         {
             using var body = new StreamReader(http.Request.Body);
             asked = await body.ReadToEndAsync();
-            await http.Response.WriteAsync(
-                $"<{action}Response><{action}Result><Credentials><AccessKeyId>assumed</AccessKeyId><SecretAccessKey>s</SecretAccessKey>"
-                    + "<SessionToken>t</SessionToken><Expiration>2099-01-01T00:00:00Z</Expiration></Credentials>"
-                    + $"</{action}Result></{action}Response>"
-            );
+            await ScriptedServer.GrantRoleAsync(http, action);
         });
         Set("AWS_ENDPOINT_URL_STS", sts.Url);
         var token = Write("jwt", "token");

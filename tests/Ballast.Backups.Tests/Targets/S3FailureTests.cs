@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Ballast.Admin;
 using Ballast.Backups.Targets;
+using Ballast.Testing.S3;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.Backups.Tests.Targets;
