@@ -177,6 +177,7 @@ internal sealed class Calls(EndpointPool pool, EtcdOptions options, TimeProvider
             StatusCode.OutOfRange when detail.Contains("future revision", StringComparison.Ordinal) => EtcdError.FutureRevision,
             StatusCode.NotFound => EtcdError.NotFound,
             StatusCode.InvalidArgument when detail == "etcdserver: request is too large" => EtcdError.TooLarge,
+            StatusCode.ResourceExhausted when detail == "etcdserver: mvcc: database space exceeded" => EtcdError.NoSpace,
             // This client's own limit, which is a little higher.
             StatusCode.ResourceExhausted when detail.StartsWith("Sending message exceeds", StringComparison.Ordinal) => EtcdError.TooLarge,
             _ => otherwise,

@@ -20,6 +20,11 @@ public enum EtcdError
     /// <summary>The request is larger than etcd accepts.</summary>
     TooLarge,
 
+    /// <summary>
+    /// The database is full. The call is over, but a write may have been applied: the one that crosses the quota gets this answer too.
+    /// </summary>
+    NoSpace,
+
     /// <summary>etcd understood the call and refused it; the message is etcd's.</summary>
     Refused,
 }

@@ -4,6 +4,7 @@ using Ballast.ApiServer.Storage;
 namespace Ballast.ApiServer.Registry;
 
 /// <summary>What a write allocates or releases, such as a Service's addresses. That is committed in the write's own transaction.</summary>
+/// <remarks>While etcd is full, a deletion leaves out each <see cref="Replacement"/>. So a repair loop has to make up for those.</remarks>
 public interface IWriteEffects
 {
     /// <summary>Writes nothing. It is called again if one of its conditions no longer holds.</summary>

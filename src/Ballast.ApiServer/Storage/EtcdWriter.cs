@@ -11,6 +11,7 @@ namespace Ballast.ApiServer.Storage;
 /// look at the key's history → one of its changes has the mark: made.  None has: not made
 /// </code>
 /// If that is inconclusive, the outcome is reported as unknown. It is never guessed, and no write is applied twice.
+/// A write that is answered with <see cref="EtcdError.NoSpace"/> is looked for in the same way.
 /// </summary>
 /// <param name="etcd">Where the keys are.</param>
 /// <param name="epoch">Shared by all resources.</param>
@@ -61,16 +62,33 @@ internal sealed class EtcdWriter(
     /// <summary>Removes the key if it still is at <paramref name="expected"/>.</summary>
     /// <returns>The revision of the removal.</returns>
     /// <exception cref="StorageException">See <see cref="IObjectStore"/>.</exception>
-    public Task<long> DeleteAsync(string key, long expected, IReadOnlyList<WriteCondition> conditions, CancellationToken cancel) =>
-        WriteAsync(
-            "delete",
-            key,
-            expected,
-            conditions,
-            others => etcd.DeleteIfModRevisionAsync(codec.Root + key, expected, cancel, others),
-            (since, until) => FindDeletionAsync(key, expected, since, until, cancel),
-            cancel
-        );
+    public async Task<long> DeleteAsync(string key, long expected, IReadOnlyList<WriteCondition> conditions, CancellationToken cancel)
+    {
+        try
+        {
+            return await SendAsync(others => others).ConfigureAwait(false);
+        }
+        catch (StorageException refused) when (IsRefusedForSpace(refused))
+        {
+            // Deleting is how space is freed, but a full etcd refuses every transaction that has a put. A deletion can do without
+            // its puts: the history then lacks its author, and a Service's node ports are released later, by their repair loop.
+            return await SendAsync(others => [.. others.Select(other => other with { NewValue = null })]).ConfigureAwait(false);
+        }
+
+        Task<long> SendAsync(Func<IReadOnlyList<KeyRevision>, IReadOnlyList<KeyRevision>> change) =>
+            WriteAsync(
+                "delete",
+                key,
+                expected,
+                conditions,
+                others => etcd.DeleteIfModRevisionAsync(codec.Root + key, expected, cancel, change(others)),
+                (since, until) => FindDeletionAsync(key, expected, since, until, cancel),
+                cancel
+            );
+    }
+
+    private static bool IsRefusedForSpace(StorageException failure) =>
+        failure is { Error: StorageError.Unavailable, InnerException: EtcdException { Error: EtcdError.NoSpace } };
 
     private async Task<long> WriteAsync(
         string operation,
@@ -98,9 +116,22 @@ internal sealed class EtcdWriter(
                     throw await RefusalAsync(key, expected, conditions, result, cancel).ConfigureAwait(false);
                 epoch.Saw(result.Others[0]);
             }
+            catch (StorageException full) when (IsRefusedForSpace(full))
+            {
+                // etcd has answered, so nothing is still on its way.
+                switch (await FindAsync(etcd.CurrentRevisionAsync(cancel), since, find).ConfigureAwait(false))
+                {
+                    case { IsMade: true } made:
+                        return made.Version;
+                    case { IsMade: false }:
+                        throw;
+                    default:
+                        throw new StorageException(StorageError.Unknown, full.Message, full);
+                }
+            }
             catch (StorageException lost) when (lost.Error == StorageError.Unknown)
             {
-                switch (await FindAsync(sentIn, since, find, cancel).ConfigureAwait(false))
+                switch (await FindAsync(epoch.EndAsync(sentIn.ModRevision, cancel), since, find).ConfigureAwait(false))
                 {
                     case { IsMade: true } made:
                         return made.Version;
@@ -122,11 +153,12 @@ internal sealed class EtcdWriter(
             ? new(registry + condition.Key, condition.Version, codec.For(registry, other).Encode(condition.Key, json).Value)
         : new(registry + condition.Key, condition.Version) { IsDeleted = condition.IsDeleted, ValuePrefix = condition.ValuePrefix };
 
-    private async Task<Outcome> FindAsync(KeyRevision sentIn, long since, Func<long, long, Task<Outcome>> find, CancellationToken cancel)
+    /// <param name="end">Gives a revision after which the write can no longer be carried out.</param>
+    private static async Task<Outcome> FindAsync(Task<long> end, long since, Func<long, long, Task<Outcome>> find)
     {
         try
         {
-            var until = await epoch.EndAsync(sentIn.ModRevision, cancel).ConfigureAwait(false);
+            var until = await end.ConfigureAwait(false);
             return await find(since, until).ConfigureAwait(false);
         }
         catch (EtcdException)

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
@@ -13,7 +12,7 @@ namespace Ballast.Drills.Scenarios;
 internal sealed class EtcdFull()
     : Scenario(
         "etcd-full",
-        "etcd is filled beyond its quota and refuses writes. It is compacted and defragmented, and its alarm is cleared."
+        "Objects fill etcd beyond its quota, and it refuses writes. They are deleted, etcd is defragmented, and its alarm is cleared."
     )
 {
     private const int Headroom = 4 << 20;
@@ -31,15 +30,16 @@ internal sealed class EtcdFull()
         await LowerQuotaAsync(stage, host, quota);
 
         var maps = stage.Target.Api.Resources<V1ConfigMap>();
-        var filler = await maps.CreateAsync(new() { Metadata = stage.Sandbox.Metadata("filler") }, stage.Cancel);
-        stage.Fault("rewrite a large ConfigMap until etcd is full");
-        stage.Repairs.Add("compact, defragment and disarm etcd", () => ReclaimAsync(stage, member, quota));
+        List<string> fillers = [];
+        stage.Fault("create large ConfigMaps until etcd is full");
+        stage.Repairs.Add("delete them, and compact, defragment and disarm etcd", () => ReclaimAsync(stage, fillers, member, quota));
         await stage.UntilAsync("etcd has raised NOSPACE", async cancel =>
         {
             if ((await etcd.Maintenance.AlarmsAsync(member, cancel)).Count > 0)
                 return true;
-            var patch = new JsonObject { ["data"] = new JsonObject { ["filler"] = $"{stage.Seen.Now}".PadRight(Headroom / 8) } };
-            await maps.MergePatchAsync(stage.Sandbox.Namespace, filler.Metadata.Name, patch, cancel);
+            fillers.Add($"filler-{fillers.Count}");
+            var data = new Dictionary<string, string> { ["filler"] = new(' ', Headroom / 8) };
+            await maps.CreateAsync(new() { Metadata = stage.Sandbox.Metadata(fillers[^1]), Data = data }, cancel);
             return false;
         });
         stage.Struck();
@@ -52,10 +52,21 @@ internal sealed class EtcdFull()
         var original = await File.ReadAllTextAsync(host.Paths.Manifest("etcd"), stage.Cancel);
         var pod = ManifestDifference.Parse(original);
         pod.Spec.Containers[0].Command.Add($"--quota-backend-bytes={quota}");
-        stage.Cleanups.Add($"put back the quota in {host.Paths.Manifest("etcd")}", () => RestartAsync(original));
+        stage.Cleanups.Add($"put back the quota in {host.Paths.Manifest("etcd")}", PutBackAsync);
         stage.Print($"restart etcd on {host.Name} with a quota of {quota >> 20} MiB");
         await RestartAsync(ApiYaml.Serialize(pod));
         await stage.SettleAsync();
+
+        // If the API could not delete, as that of 0.12.0 cannot, the alarm is still raised.
+        async Task PutBackAsync()
+        {
+            await RestartAsync(original);
+            await stage.InsistAsync(async cancel =>
+            {
+                await new EtcdUpkeep(stage.Target.Etcd, stage.Target.Time).DisarmAsync(cancel);
+                return null;
+            });
+        }
 
         async Task RestartAsync(string manifest)
         {
@@ -65,13 +76,19 @@ internal sealed class EtcdFull()
         }
     }
 
-    private static async Task ReclaimAsync(Stage stage, Uri member, long quota)
+    private static async Task ReclaimAsync(Stage stage, List<string> fillers, Uri member, long quota)
     {
+        var maps = stage.Target.Api.Resources<V1ConfigMap>();
         var upkeep = new EtcdUpkeep(stage.Target.Etcd, stage.Target.Time);
         stage.Seen.ExcuseRelists();
         // etcd compacts in the background, so the first defragmentation may come too early.
         await stage.InsistAsync(async cancel =>
         {
+            foreach (var name in fillers)
+            {
+                if (await maps.FindAsync(stage.Sandbox.Namespace, name, cancel) is not null)
+                    await maps.DeleteAsync(stage.Sandbox.Namespace, name, null, cancel);
+            }
             await upkeep.CompactAsync(null, cancel);
             await upkeep.DefragmentAsync(stage, cancel);
             if ((await stage.Target.Etcd.Maintenance.StatusAsync(member, cancel)).DatabaseSize > quota - Headroom / 2)

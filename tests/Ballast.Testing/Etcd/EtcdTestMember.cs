@@ -34,6 +34,9 @@ public sealed class EtcdTestMember
 
     public bool IsRunning => _process is { HasExited: false };
 
+    /// <summary>The size in bytes at which its database is full, from its next start on; 0 for etcd's default.</summary>
+    public long Quota { get; set; }
+
     internal string InitialCluster { get; set; } = "";
 
     /// <summary>Whether it joins a cluster that runs.</summary>
@@ -70,6 +73,7 @@ public sealed class EtcdTestMember
         yield return $"--initial-advertise-peer-urls={PeerUrl.OriginalString}";
         yield return $"--initial-cluster={InitialCluster}";
         yield return $"--initial-cluster-state={(Joins ? "existing" : "new")}";
+        yield return $"--quota-backend-bytes={Quota}";
         yield return "--logger=zap";
         yield return "--log-level=warn";
         if (_certificates is null)
