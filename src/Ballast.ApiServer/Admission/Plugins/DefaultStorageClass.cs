@@ -1,4 +1,5 @@
 using Ballast.ApiMachinery.Objects;
+using Ballast.ApiServer.Groups.Core;
 using Ballast.ApiServer.Groups.Storage;
 using Ballast.ApiServer.Registry;
 
@@ -7,7 +8,6 @@ namespace Ballast.ApiServer.Admission.Plugins;
 /// <summary>A claim that names no storage class gets the default one, if there is one.</summary>
 internal sealed class DefaultStorageClass(AdmissionObjects objects) : IMutatingAdmission
 {
-    private const string BetaClass = "volume.beta.kubernetes.io/storage-class";
     private static readonly GroupResource Classes = new("storage.k8s.io", "storageclasses");
 
     public string Name => "DefaultStorageClass";
@@ -19,7 +19,7 @@ internal sealed class DefaultStorageClass(AdmissionObjects objects) : IMutatingA
         if (!attributes.Is("", "persistentvolumeclaims") || attributes.Document is not { } claim)
             return;
         var spec = claim.ObjectAt("spec");
-        if (spec["storageClassName"] is not null || claim.Annotations?.ContainsKey(BetaClass) == true)
+        if (spec["storageClassName"] is not null || claim.Annotations?.ContainsKey(PersistentVolumeClaimStrategy.ClassAnnotation) == true)
             return;
         var chosen = StorageClasses.DefaultOf(await objects.ListAsync(Classes, "", cancel));
         if (chosen is not null)

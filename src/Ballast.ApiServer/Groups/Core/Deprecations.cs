@@ -32,7 +32,7 @@ internal static class Deprecations
     public static IEnumerable<string> StorageClassAnnotation(Field document) =>
         Annotation(
             document,
-            "volume.beta.kubernetes.io/storage-class",
+            PersistentVolumeClaimStrategy.ClassAnnotation,
             "deprecated since v1.8; use \"storageClassName\" attribute instead"
         );
 

@@ -10,6 +10,9 @@ namespace Ballast.ApiServer.Groups.Core;
 
 internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
 {
+    /// <summary>The older way to name a class. It wins over <c>storageClassName</c>, also for quotas.</summary>
+    public const string ClassAnnotation = "volume.beta.kubernetes.io/storage-class";
+
     public PersistentVolumeClaimStrategy() => ReturnsDeletedObject = true;
 
     public override void Default(JsonObject document) => document.Object("spec")?.SetDefault("volumeMode", "Filesystem");
@@ -44,12 +47,11 @@ internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
         var isBound = old.Text("status", "phase") == "Bound";
         var (now, had) = (Fixed(spec.Object, isBound), Fixed(before, isBound));
         if (before.Text("volumeName").Length == 0)
-        {
             now.CarryOver("volumeName", had);
-            // A class for a claim that was made before there was a default.
-            if (before.Has("storageClassName") == false)
-                now.Remove("storageClassName");
-        }
+        var getsClassName = GetsClassName(document, old);
+        if (getsClassName)
+            now.Remove("storageClassName");
+        CheckClassAnnotation(document, old, getsClassName);
         if (FieldDiff.Of(had, now) is { Length: > 0 } diff)
             spec.Forbidden(
                 "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims" + diff
@@ -58,6 +60,27 @@ internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
         spec["volumeMode"].At(FieldPath.Of("volumeMode")).Immutable(before.Node("volumeMode"));
         if (before.Has("volumeAttributesClassName") && !spec["volumeAttributesClassName"].IsPresent)
             spec["volumeAttributesClassName"].Forbidden("update from non-nil value to nil is forbidden");
+    }
+
+    /// <summary>A claim from before there was a default class may get one. One with the annotation may only repeat that.</summary>
+    private static bool GetsClassName(Field document, JsonObject old)
+    {
+        var named = document["spec"]["storageClassName"];
+        var annotated = old.Annotations?.StringAt(ClassAnnotation);
+        return named.IsPresent && !old.Has("spec", "storageClassName") && (annotated is null || annotated == named.Text);
+    }
+
+    /// <summary>It is immutable, but may go when <c>storageClassName</c> takes its place.</summary>
+    private static void CheckClassAnnotation(Field document, JsonObject old, bool getsClassName)
+    {
+        var annotation = document["metadata"]["annotations"][ClassAnnotation];
+        var before = old.Annotations?.StringAt(ClassAnnotation);
+        if (getsClassName && !annotation.IsPresent)
+            return;
+        // Upstream takes an empty one for none here, although it would leave the claim without a class in every quota.
+        var hidesClass = before is null && annotation.IsPresent && document["spec"]["storageClassName"].Text.Length > 0;
+        if (hidesClass || annotation.Text != (before ?? ""))
+            document.Add(FieldError.Invalid(annotation.Path, annotation.Text, "field is immutable"));
     }
 
     /// <summary>Also used for the claim templates of StatefulSets and ephemeral volumes.</summary>
