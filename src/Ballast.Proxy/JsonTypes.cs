@@ -5,6 +5,7 @@ using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.Proxy.ApiServers;
 using Ballast.Proxy.Dns;
 using Ballast.Proxy.Nodes;
+using Ballast.Proxy.WireGuard;
 
 namespace Ballast.Proxy;
 
@@ -13,6 +14,7 @@ namespace Ballast.Proxy;
 [JsonSerializable(typeof(IReadOnlyList<AddressReport>))]
 [JsonSerializable(typeof(KubeProxyConfiguration))]
 [JsonSerializable(typeof(NodeProber.Finding[]))]
+[JsonSerializable(typeof(StageWatch.SavedStage))]
 [JsonSerializable(typeof(ZoneFile.Saved))]
 internal sealed partial class JsonTypes : JsonSerializerContext
 {

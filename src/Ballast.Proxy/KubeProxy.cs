@@ -42,7 +42,8 @@ internal sealed class KubeProxy(ProxyOptions options, ApiClient client, NetworkT
             : null;
         var services = new ServiceProxy(options, catalog, nodes, prober, hostPorts, Interfaces, tools, repairs, events, context);
         var policies = options.NetworkPolicies ? new PolicyEnforcer(options, client, informers, nodes, tools, repairs, context) : null;
-        var mesh = new WireGuardMesh(options, new(client, informers, nodes, context), catalog, new(client, nodes, log), tools, context);
+        var stages = new StageWatch(options, client, informers, nodes, context);
+        var mesh = new WireGuardMesh(options, stages, catalog, new(client, nodes, log), tools, context);
         var routes = new PodRoutes(options, nodes, mesh, tools, repairs, context);
         settings.PodInterfaces = () => routes.Interfaces;
         var forwarding = new ForwardingProber(options, routes, catalog, HasRules, tools, repairs, context);

@@ -75,13 +75,7 @@ public sealed class HostAdoption(string program, IComponentChecks checks, ISteps
             return DryRun || await LockedAsync("ballast adopt --undo", () => change.ToKubeadmAsync(cancel), cancel);
         });
 
-    private bool IsBallasts =>
-        _paths.RunsOnlyEtcd
-        || (
-            _paths.Manifest(HostBalancer.Component) is var balancer
-            && File.Exists(balancer)
-            && ControlPlanePeers.IsBallasts(ManifestDifference.Read(balancer))
-        );
+    private bool IsBallasts => HostOwnership.IsBallasts(_paths);
 
     private void RequireSystemd()
     {
@@ -207,7 +201,8 @@ public sealed class HostAdoption(string program, IComponentChecks checks, ISteps
     /// <summary>A worker may not take the cluster's lock, and needs none.</summary>
     private async Task<bool> LockedAsync(string command, Func<Task> work, CancellationToken cancel)
     {
-        using var held = HostLock.Take(_paths);
+        using var held = HostLock.TakeOnAnyHost(_paths);
+        RestoreJournals.Of(_paths).RefuseUnfinished();
         return await ChangeLock.HoldWhereAnsweredAsync(
             _paths.Kubeconfig("admin.conf"),
             command,

@@ -55,9 +55,10 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
         [.. wanted.Where(c => c.IsOn(paths) && !File.Exists(authorities.Pki(c.Authority + ".key"))).Select(c => c.Name)];
 
     /// <summary>Locks a host's certificates against other commands until disposed.</summary>
-    /// <exception cref="ClusterException">Another command keeps the lock.</exception>
+    /// <exception cref="ClusterException">The host is not ours, or another command keeps the lock.</exception>
     public static async Task<IDisposable> LockAsync(HostPaths paths, TimeProvider time, CancellationToken cancel)
     {
+        HostOwnership.RefuseForeign(paths);
         AtomicFile.Folder(paths.Kubernetes);
         // The host's automatic renewal holds it briefly, at a time that no operator knows.
         var poll = new Poll(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(15), time);

@@ -8,6 +8,12 @@ internal static class CisProfile
     public const string Field = "profile";
     public const string Name = "cis";
 
+    /// <summary>Its key in <c>kubeadm-config</c>.</summary>
+    public const string Key = "Profile";
+
+    /// <summary>The value of <see cref="Key"/> once the profile was turned off.</summary>
+    public const string None = "none";
+
     public const string KubeletAuthorityFlag = "kubelet-certificate-authority";
 
     /// <summary>Those of check 1.2.29 that every version of etcd knows by the same names.</summary>

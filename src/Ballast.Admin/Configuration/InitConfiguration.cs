@@ -21,6 +21,8 @@ public sealed record InitConfiguration
     /// <summary>Whether a key for Secrets is made, if the host has none.</summary>
     public bool EncryptSecrets { get; init; }
 
+    public bool IsOfFile { get; init; }
+
     public bool DryRun { get; init; }
 
     /// <summary>What in the file has no effect, or is likely a mistake.</summary>
@@ -28,6 +30,13 @@ public sealed record InitConfiguration
 
     /// <exception cref="ClusterException">The file is unreadable or invalid. The message names every problem.</exception>
     public static InitConfiguration Read(string path, ComponentDocuments components) => Read(ConfigurationFile.Read(path), components);
+
+    /// <summary>For <c>upload-config</c>, which needs only the cluster's part, and so takes a cluster file too.</summary>
+    /// <inheritdoc cref="Read(string, ComponentDocuments)" path="/exception"/>
+    public static InitConfiguration ReadShared(string path, ComponentDocuments components) =>
+        ClusterFile.UseOf(path) == ClusterFileUse.Machines
+            ? new() { Cluster = ClusterFile.Read(path, components: components).Cluster, IsOfFile = true }
+            : Read(path, components);
 
     internal static InitConfiguration Read(ConfigurationFile source, ComponentDocuments components)
     {
@@ -49,6 +58,7 @@ public sealed record InitConfiguration
         {
             Cluster = components.AddTo(cluster, file),
             Host = host,
+            IsOfFile = true,
             Tokens = [.. init["bootstrapTokens"].Items().Select(TokenFrom)],
             CertificateKey = init["certificateKey"].Parsed(Admin.Tokens.CertificateKey.Parse)?.Text ?? "",
             SkipPhases = init["skipPhases"].Texts(),

@@ -46,10 +46,14 @@ internal static class KnownSettings
             Take = (c, file) => c with { EtcdSelfRepair = file.EtcdSelfRepair },
             Default = "true",
         },
-        new(CisProfile.Field, "Profile", Follows, c => c.HasCisProfile ? CisProfile.Name : null)
+        new(CisProfile.Field, CisProfile.Key, Follows, c => c.HasCisProfile ? CisProfile.Name : null)
         {
             Read = (c, given) => c with { HasCisProfile = given.Choice(CisProfile.Name) is not null },
-            Load = (c, map) => c with { HasCisProfile = map.Data.TryGetValue("Profile", out var text) && text == CisProfile.Name },
+            Load = (c, map) =>
+                c with
+                {
+                    HasCisProfile = map.Data.TryGetValue(CisProfile.Key, out var text) && text.Trim() == CisProfile.Name,
+                },
             Take = (c, file) => c with { HasCisProfile = file.HasCisProfile },
         },
     ];

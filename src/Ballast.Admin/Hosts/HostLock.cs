@@ -1,9 +1,9 @@
 namespace Ballast.Admin.Hosts;
 
-/// <summary>Keeps a second command from changing the machine that it runs on.</summary>
+/// <summary>Keeps a second command from changing the machine that it runs on, and any command from changing a foreign one.</summary>
 internal static class HostLock
 {
-    /// <exception cref="ClusterException">Another command holds the lock, or a restore has to be finished first.</exception>
+    /// <exception cref="ClusterException">The host is not ours, another command holds the lock, or a restore is unfinished.</exception>
     public static IDisposable Take(HostPaths paths)
     {
         var held = TakeWhileRestoring(paths);
@@ -20,7 +20,14 @@ internal static class HostLock
     }
 
     /// <summary>Like <see cref="Take"/>, for operations allowed during a restore.</summary>
-    public static IDisposable TakeWhileRestoring(HostPaths paths) =>
+    public static IDisposable TakeWhileRestoring(HostPaths paths)
+    {
+        HostOwnership.RefuseForeign(paths);
+        return TakeOnAnyHost(paths);
+    }
+
+    /// <summary>For an adoption, which may begin or end on a host of kubeadm.</summary>
+    public static IDisposable TakeOnAnyHost(HostPaths paths) =>
         TryTake(paths, ".ballast.lock") ?? throw ClusterException.Locked(HostIdentity.NodeName(paths) ?? paths.Root);
 
     /// <returns>Null if another command holds the lock of this name.</returns>

@@ -1,4 +1,5 @@
 using Ballast.Admin.Files;
+using Ballast.ComponentBase.PodEncryption;
 
 namespace Ballast.Admin.Hosts;
 
@@ -84,6 +85,9 @@ public sealed record HostPaths(string Root)
 
     /// <summary>What kube-proxy has found out about the other nodes.</summary>
     public string ProbeState => Path.Combine(Root, "var/lib/ballast/kube-proxy-nodes.json");
+
+    /// <summary>How far kube-proxy has turned WireGuard on.</summary>
+    public string WireGuardState => WireGuardApi.StageFileBeside(ProbeState);
 
     /// <summary>What the load balancer remembers.</summary>
     public string LoadBalancerState => Path.Combine(Root, "var/lib/ballast/load-balancer.json");

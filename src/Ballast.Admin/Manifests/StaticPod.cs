@@ -7,7 +7,7 @@ namespace Ballast.Admin.Manifests;
 
 /// <summary>A component as the static pod that a kubelet runs; laid out as kubeadm's.</summary>
 /// <param name="Component"><c>kube-apiserver</c>: the pod's, container's and file's name.</param>
-/// <param name="Image">What a container runtime would pull.</param>
+/// <param name="Image">No image has this name: it tells our kubelet to run a program of the host.</param>
 /// <param name="Command">The program and its flags.</param>
 /// <param name="CpuRequest">As a quantity.</param>
 public sealed record StaticPod(string Component, string Image, IReadOnlyList<string> Command, string CpuRequest)
@@ -135,7 +135,8 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
                     {
                         Name = Component,
                         Image = Image,
-                        ImagePullPolicy = "IfNotPresent",
+                        // To any kubelet but ours the name means an image of Docker Hub, where it belongs to somebody else.
+                        ImagePullPolicy = "Never",
                         Command = Program is null ? [.. Command] : [Program, .. Command],
                         WorkingDir = WorkingDirectory,
                         Env =

@@ -16,6 +16,7 @@ public sealed class EtcdHostInit(Host host, string program, ISteps steps, TimePr
     /// <param name="cancel">Cancels the operation; a later run continues.</param>
     public async Task RunAsync(InitConfiguration init, IReadOnlyList<Uri> members, bool dryRun, TimeSpan timeout, CancellationToken cancel)
     {
+        HostOwnership.RefuseForeign(host.Paths);
         foreach (var warning in init.Warnings)
             steps.Warn(warning);
         Check(init, members);

@@ -25,6 +25,7 @@ public sealed class HostInit(Host host, string program, ISteps steps, TimeProvid
         CancellationToken cancel
     )
     {
+        HostOwnership.RefuseForeign(host.Paths);
         foreach (var warning in init.Warnings)
             steps.Warn(warning);
         IReadOnlyList<IPhase> phases = only is null
@@ -40,6 +41,7 @@ public sealed class HostInit(Host host, string program, ISteps steps, TimeProvid
         var settings = await new MachineRuntime(host.Paths, steps).DecideAsync(init.Host, startsKubelet, cancel);
         using var context = new PhaseContext(cluster, host, settings, program, steps, time)
         {
+            HasOnlyDefaults = !init.IsOfFile,
             Timeout = timeout,
             Tokens = init.Tokens,
             CertificateKey = certificateKey,

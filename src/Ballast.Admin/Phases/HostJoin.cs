@@ -23,6 +23,7 @@ public sealed class HostJoin(Host host, string program, ISteps steps, TimeProvid
     /// <param name="cancel">Cancels the operation; a later join resumes.</param>
     public async Task RunAsync(JoinConfiguration join, bool dryRun, TimeSpan timeout, CancellationToken cancel)
     {
+        HostOwnership.RefuseForeign(host.Paths);
         foreach (var warning in join.Warnings)
             steps.Warn(warning);
         var token = BootstrapToken.Parse(join.Token);

@@ -45,6 +45,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
     /// <exception cref="ClusterException">The quorum would be lost, pods may still run, or another host is being changed.</exception>
     public async Task<bool> RunAsync(bool force, CancellationToken cancel)
     {
+        HostOwnership.RefuseForeign(paths);
         if (IsClean && new HostProcesses(paths).List().Count == 0)
             return false;
         if (await IsCloneAsync(cancel))
@@ -318,7 +319,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         )
         {
             // The folder itself may be a mount point.
-            foreach (var entry in Deletable(folder))
+            foreach (var entry in Deletable(folder).Where(entry => entry.FullName != Path.GetFullPath(paths.KubeletFlags)))
             {
                 if (entry is DirectoryInfo directory)
                     directory.Delete(recursive: true);
@@ -337,11 +338,14 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         EtcdPurgeGuard.Remove(paths);
         string[] state =
         [
-            paths.Supervisor("kubelet"),
             paths.DaemonEnvironment,
             paths.LoadBalancerState,
             paths.ProxyState,
             paths.ProbeState,
+            paths.WireGuardState,
+            // Last, because they show a second run that what is left is ours.
+            paths.KubeletFlags,
+            paths.Supervisor("kubelet"),
         ];
         foreach (var file in own.Concat(state).Where(File.Exists))
             File.Delete(file);

@@ -1,7 +1,6 @@
 using System.Net;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
-using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Setup;
 using Ballast.Client;
@@ -78,7 +77,7 @@ public sealed class KubeadmNodeNetwork(HostPaths paths, string program, ISteps s
             throw new ClusterException(refusal);
         foreach (var link in Directory.Exists(CniFolder) ? Directory.GetFiles(CniFolder, $"{BridgeNetwork.FileName}*") : [])
             File.Delete(link);
-        foreach (var file in new[] { paths.ProxyState, paths.ProbeState }.Where(File.Exists))
+        foreach (var file in new[] { paths.ProxyState, paths.ProbeState, paths.WireGuardState }.Where(File.Exists))
             File.Delete(file);
         if (Directory.Exists(CniState))
             Directory.Delete(CniState, recursive: true);
@@ -86,7 +85,7 @@ public sealed class KubeadmNodeNetwork(HostPaths paths, string program, ISteps s
 
     private void RefuseOtherHosts()
     {
-        if (File.Exists(paths.Manifest(HostBalancer.Component)) || File.Exists(paths.Manifest(HostProxy.Component)))
+        if (HostOwnership.IsBallasts(paths))
             throw new ClusterException("this host was set up by ballast init or join, which also set up its network", 2);
         if (!File.Exists(Kubeconfig))
             throw new ClusterException($"this machine has not joined a cluster: {Kubeconfig} is missing")

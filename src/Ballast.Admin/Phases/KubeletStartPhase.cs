@@ -74,9 +74,13 @@ public sealed class KubeletStartPhase : IPhase
     private static async Task<string> SharedAsync(PhaseContext context, CancellationToken cancel)
     {
         using var api = TokenClient.Create(context.Discovered!, context.JoinToken!);
-        var stored = await SharedKubeletConfiguration.FindAsync(api, cancel);
+        var stored = await SharedKubeletConfiguration.FindAsync(api, cancel)
+            ?? throw new ClusterException($"the ConfigMap kube-system/{SharedKubeletConfiguration.MapName} is missing")
+            {
+                Hint = "on a control plane: ballast init phase upload-config kubelet",
+            };
         // After a restore, the stored one may be from before the profile.
-        return stored is not null && !context.Cluster.HasCisProfile
+        return !context.Cluster.HasCisProfile
             ? stored
             : SharedKubeletConfiguration.Default(context.Cluster with { KubeletConfiguration = stored });
     }

@@ -43,6 +43,9 @@ public sealed class PhaseContext(
 
     public HostFiles Files { get; } = new(cluster, WithDataDir(host, cluster), time) { NewPatches = settings.Patches };
 
+    /// <summary>Whether no file stands behind <see cref="Cluster"/>, but only flags and defaults.</summary>
+    public bool HasOnlyDefaults { get; init; }
+
     /// <summary>Does the host run a control plane?</summary>
     public bool IsControlPlane { get; init; } = true;
 

@@ -1,4 +1,6 @@
 using Ballast.Admin.Setup;
+using Ballast.Client;
+using k8s.Models;
 
 namespace Ballast.Admin.Phases;
 
@@ -22,13 +24,13 @@ internal sealed class UploadConfigPhase : IPhase
                     "Role and RoleBinding kube-system/ballast:backup-controller",
                     $"ConfigMap kube-system/{ClusterObjects.ConfigurationName}",
                 ],
-            (context, cancel) => ClusterObjects.EnsureKubeadmConfigurationAsync(context.Admin, context.Cluster, cancel)
+            UploadClusterAsync
         ),
         new Subphase(
             "kubelet",
             "Store the settings that kubelets share",
             _ => [$"ConfigMap kube-system/{SharedKubeletConfiguration.MapName}", "Role and RoleBinding kube-system/kubeadm:kubelet-config"],
-            (context, cancel) => ClusterObjects.EnsureKubeletConfigurationAsync(context.Admin, context.Cluster, cancel)
+            UploadKubeletAsync
         ),
     ];
 
@@ -40,4 +42,41 @@ internal sealed class UploadConfigPhase : IPhase
             await part.RunAsync(context, cancel);
         return $"kube-system/{ClusterObjects.ConfigurationName}, kube-system/{SharedKubeletConfiguration.MapName}";
     }
+
+    /// <summary>Defaults in place of a lost configuration would take every setting from the hosts at their next upgrade.</summary>
+    private static async Task UploadClusterAsync(PhaseContext context, CancellationToken cancel)
+    {
+        var api = context.Admin;
+        if (context.HasOnlyDefaults && await ClusterObjects.FindMapAsync(api, cancel) is null && await HasRunBeforeAsync(api, cancel))
+            throw new ClusterException(
+                $"the ConfigMap kube-system/{ClusterObjects.ConfigurationName} is lost, and defaults cannot replace it",
+                2
+            )
+            {
+                Hint = ClusterObjects.HowToStoreAgain,
+            };
+        await ClusterObjects.EnsureKubeadmConfigurationAsync(api, context.Cluster, cancel);
+    }
+
+    /// <summary>If it is lost and no file says it, this host's own kubelet has the settings that nodes which join should get.</summary>
+    private static async Task UploadKubeletAsync(PhaseContext context, CancellationToken cancel)
+    {
+        var (api, cluster) = (context.Admin, context.Cluster);
+        if (
+            cluster.KubeletConfiguration is null
+            && await SharedKubeletConfiguration.FindAsync(api, cancel) is null
+            && await HasRunBeforeAsync(api, cancel)
+        )
+        {
+            cluster = cluster with { KubeletConfiguration = SharedKubeletConfiguration.Of(context.Paths) };
+            context.Steps.Warn(
+                $"the ConfigMap kube-system/{SharedKubeletConfiguration.MapName} was lost, and is made from {context.Paths.KubeletConfig}"
+            );
+        }
+        await ClusterObjects.EnsureKubeletConfigurationAsync(api, cluster, cancel);
+    }
+
+    /// <summary>That role is made after both ConfigMaps.</summary>
+    private static async Task<bool> HasRunBeforeAsync(ApiClient api, CancellationToken cancel) =>
+        await api.Resources<V1Role>().FindAsync("kube-system", JoinAccess.KubeletConfigurationRole, cancel) is not null;
 }

@@ -21,7 +21,10 @@ public sealed class WireGuardRollout(ApiClient api, ISteps steps, TimeProvider t
     public async Task TurnOnAsync(CancellationToken cancel)
     {
         await DnsService.AllowNodesAsync(api, cancel);
-        var first = await StageAsync(cancel);
+        var map = await ClusterObjects.FindMapAsync(api, cancel);
+        var first = ClusterObjects.ConfigurationIn(map).WireGuard
+            ?? await LostSettings.WireGuardAsync(api, map, cancel)
+            ?? WireGuardStage.Off;
         for (var stage = first == WireGuardStage.Off ? WireGuardStage.Accept : first; stage <= WireGuardStage.Require; stage++)
         {
             if (await EnterAsync(stage, (_, status) => status == new WireGuardStatus(stage), cancel) is not { } problem)
@@ -38,7 +41,9 @@ public sealed class WireGuardRollout(ApiClient api, ISteps steps, TimeProvider t
     public async Task TurnOffAsync(CancellationToken cancel)
     {
         string? problem = null;
-        for (var stage = await StageAsync(cancel); stage >= WireGuardStage.Off; stage--)
+        // If the key is lost, only the nodes' word says that they encrypt. That must not make any other begin to.
+        var first = (await ClusterObjects.ConfigurationAsync(api, cancel)).WireGuard ?? WireGuardStage.Off;
+        for (var stage = first; stage >= WireGuardStage.Off; stage--)
             problem = await EnterAsync(stage, (node, status) => !node.IsReady || status.Stage <= stage, cancel);
         if (problem is not null)
             steps.Warn($"until it follows, a node's pods may be cut off from the others: {problem}");
@@ -52,15 +57,9 @@ public sealed class WireGuardRollout(ApiClient api, ISteps steps, TimeProvider t
             await Retry.IdempotentAsync(() => api.Resources<V1Node>().MergePatchAsync(null, node.Name(), Patch, cancel, "status"), cancel);
     }
 
-    private async Task<WireGuardStage> StageAsync(CancellationToken cancel) =>
-        (await ClusterObjects.ConfigurationAsync(api, cancel)).WireGuard ?? WireGuardStage.Off;
-
     private Task StoreAsync(WireGuardStage stage, CancellationToken cancel)
     {
-        var patch = new JsonObject
-        {
-            ["data"] = new JsonObject { [WireGuardApi.StageKey] = stage == WireGuardStage.Off ? null : $"{stage}" },
-        };
+        var patch = new JsonObject { ["data"] = new JsonObject { [WireGuardApi.StageKey] = $"{stage}" } };
         return Retry.IdempotentAsync(
             () =>
                 api.Resources<V1ConfigMap>().MergePatchAsync("kube-system", ClusterObjects.ConfigurationName, patch.ToJsonString(), cancel),

@@ -26,6 +26,10 @@ public static class ClusterObjects
     /// <summary>The ConfigMap's key with the configuration.</summary>
     public const string ConfigurationKey = "ClusterConfiguration";
 
+    /// <summary>The hosts do not know all of the configuration, so it cannot be made from them.</summary>
+    internal const string HowToStoreAgain =
+        "on a control plane, with the cluster file or the file that init was given: ballast init phase upload-config --config FILE";
+
     private const string AdditionalEndpointsKey = nameof(ClusterConfiguration.AdditionalEndpoints);
 
     private const string ForwardRulesKey = nameof(ClusterConfiguration.ForwardRules);
@@ -82,7 +86,7 @@ public static class ClusterObjects
             data[ProxyKey] = proxy;
         if (cluster.ForwardRules is { } rules)
             data[ForwardRulesKey] = rules;
-        if (cluster.WireGuard > WireGuardStage.Off)
+        if (cluster.WireGuard is not null)
             data[WireGuardApi.StageKey] = $"{cluster.WireGuard}";
 
         if (cluster.Dns is { Problem: null } dns && dns != DnsSettings.None)
@@ -183,7 +187,11 @@ public static class ClusterObjects
     /// <summary>The cluster's configuration, which every host has in common.</summary>
     /// <exception cref="ClusterException">There is none, or it cannot be read.</exception>
     public static async Task<ClusterConfiguration> ConfigurationAsync(ApiClient client, CancellationToken cancel) =>
-        ConfigurationIn(await client.Resources<V1ConfigMap>().FindAsync("kube-system", ConfigurationName, cancel));
+        ConfigurationIn(await FindMapAsync(client, cancel));
+
+    /// <summary>The ConfigMap with the configuration; null if it is missing.</summary>
+    public static Task<V1ConfigMap?> FindMapAsync(ApiClient client, CancellationToken cancel) =>
+        client.Resources<V1ConfigMap>().FindAsync("kube-system", ConfigurationName, cancel);
 
     /// <summary>Like <see cref="ConfigurationAsync"/>, from the server's cache, which needs no quorum.</summary>
     internal static async Task<ClusterConfiguration> CachedConfigurationAsync(ApiClient client, CancellationToken cancel)
@@ -208,7 +216,7 @@ public static class ClusterObjects
                 ForwardRules = map.Data.TryGetValue(ForwardRulesKey, out var rules) ? rules : null,
                 WireGuard = WireGuardApi.StageIn(map.Data) switch
                 {
-                    null => throw new ClusterException(WireGuardApi.InvalidStage),
+                    null when WireGuardApi.HasKey(map.Data) => throw new ClusterException(WireGuardApi.InvalidStage),
                     WireGuardStage.Off => null,
                     var stage => stage,
                 },
@@ -219,7 +227,7 @@ public static class ClusterObjects
             }
             : throw new ClusterException($"the ConfigMap kube-system/{ConfigurationName} is missing, or has no {ConfigurationKey}")
             {
-                Hint = "ballast init phase upload-config",
+                Hint = HowToStoreAgain,
             };
 
     private static ApiEndpoint[] ParseEndpoints(string text)
@@ -242,6 +250,8 @@ public static class ClusterObjects
         var stored = Stored(cluster);
         // Only WireGuardRollout changes it, in step with the nodes.
         stored.Remove(WireGuardApi.StageKey);
+        if (map.Data.ContainsKey(CisProfile.Key))
+            stored.TryAdd(CisProfile.Key, CisProfile.None);
         var changed = stored.Except(map.Data).ToList();
         string[] removable =
         [

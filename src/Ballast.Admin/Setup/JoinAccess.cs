@@ -7,6 +7,8 @@ namespace Ballast.Admin.Setup;
 /// <summary>kubeadm's roles and bindings for join tokens and node certificates.</summary>
 internal static class JoinAccess
 {
+    public const string KubeletConfigurationRole = "kubeadm:kubelet-config";
+
     private static readonly Rbacv1Subject Joining = ClusterAccess.Group(BootstrapToken.JoinGroup);
     private static readonly Rbacv1Subject Nodes = ClusterAccess.Group("system:nodes");
 
@@ -43,7 +45,7 @@ internal static class JoinAccess
 
     /// <summary>Lets nodes, and the holders of join tokens, read the shared kubelet configuration.</summary>
     public static Task EnsureKubeletConfigurationAsync(ApiClient client, CancellationToken cancel) =>
-        EnsureReadAsync(client, "kubeadm:kubelet-config", SharedKubeletConfiguration.MapName, cancel);
+        EnsureReadAsync(client, KubeletConfigurationRole, SharedKubeletConfiguration.MapName, cancel);
 
     /// <summary>Lets the holders of join tokens read the uploaded certificates, which are of no use without their key.</summary>
     public static Task EnsureCertificatesAsync(ApiClient client, CancellationToken cancel) =>

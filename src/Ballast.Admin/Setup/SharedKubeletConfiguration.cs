@@ -78,6 +78,16 @@ public static class SharedKubeletConfiguration
         return YamlWriter.Write(patches?.Apply(HostPatches.Kubelet, fields) ?? fields);
     }
 
+    /// <summary>The reverse of <see cref="On"/>: a host's file without what is only that host's.</summary>
+    internal static string Of(HostPaths paths)
+    {
+        var fields = Fields(ConfigurationFile.ReadText(paths.KubeletConfig));
+        fields.Remove("address");
+        fields.Remove("staticPodPath");
+        (fields["authentication"]?["x509"] as JsonObject)?.Remove("clientCAFile");
+        return YamlWriter.Write(fields);
+    }
+
     private static JsonObject Fields(string text)
     {
         var file = ConfigurationFile.Parse(text, $"the ConfigMap kube-system/{MapName}");

@@ -2,13 +2,20 @@ using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Setup;
 using Ballast.Client;
 using Ballast.ComponentBase.PodEncryption;
-using k8s.Models;
 
 namespace Ballast.Admin.Status;
 
 /// <summary>The changes that a command has begun and not finished. It may still be running.</summary>
 internal static class UnfinishedChanges
 {
+    private static Problem LostWireGuard =>
+        new(
+            HealthChecks.ControlPlanes,
+            $"nodes encrypt pod traffic, but the ConfigMap {ClusterObjects.ConfigurationName} does not say so",
+            "a node that joins would be cut off",
+            "ballast apply -f FILE, with networks.encryption set"
+        );
+
     public static async Task<IReadOnlyList<Problem>> FindAsync(ApiClient api, string flags, CancellationToken cancel)
     {
         List<Problem> found = [];
@@ -16,9 +23,11 @@ internal static class UnfinishedChanges
         {
             if (await MaintenanceRecord.FindAsync(api, cancel) is { } run)
                 found.Add(Of($"a {run.Command}", $"it has {NodeProblems.Some([.. run.Left.Keys])} left", $"{run.Command} -f FILE"));
-            var settings = await api.Resources<V1ConfigMap>().FindAsync("kube-system", ClusterObjects.ConfigurationName, cancel);
+            var settings = await ClusterObjects.FindMapAsync(api, cancel);
             if (WireGuardApi.StageIn(settings?.Data) is WireGuardStage.Accept or WireGuardStage.Send)
                 found.Add(Of("a change of networks.encryption", "pod traffic may not be encrypted", "apply -f FILE"));
+            if (await LostSettings.WireGuardAsync(api, settings, cancel) is not null)
+                found.Add(LostWireGuard);
             if (await new RotationRecord(api).FindAsync(cancel) is not null)
                 found.Add(Of("a rotation of the CAs", "", $"certs rotate-ca{flags}"));
             foreach (var kind in new[] { RotationKind.Secrets, RotationKind.ServiceAccounts, RotationKind.Backups })

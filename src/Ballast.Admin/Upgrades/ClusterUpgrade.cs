@@ -42,8 +42,9 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
     public Task<IReadOnlyList<ComponentChange>> PlanAsync(ConfigurationChange change, CancellationToken cancel) =>
         ApiFailures.TranslateAsync<IReadOnlyList<ComponentChange>>(async () =>
         {
+            HostOwnership.RefuseForeign(hostSet.First);
             using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast");
-            var current = await ClusterObjects.ConfigurationAsync(api, cancel);
+            var current = await StoredAsync(api, change, cancel);
             var wanted = change.On(current);
             await new VersionUpgrade(hostSet, api, wanted.ServedVersion, steps).CheckAsync(current.ServedVersion, change.Force, cancel);
             WarnOfOwnStaticPods();
@@ -79,7 +80,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
                 async (fence, token) =>
                 {
                     using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence);
-                    var current = await ClusterObjects.ConfigurationAsync(api, token);
+                    var current = await StoredAsync(api, change, token);
                     var wanted = change.On(current);
                     await RefuseLossAsync(api, current, wanted, change.Force, token);
                     await RefuseUnverifiedKubeletsAsync(api, current, wanted, token);
@@ -118,10 +119,20 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
             async Task<IReadOnlyList<string>> WithConfigurationAsync(WriteFence? fence, CancellationToken token)
             {
                 using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", fence);
-                var wanted = await ClusterObjects.ConfigurationAsync(api, token);
+                var wanted = await StoredAsync(api, ConfigurationChange.None, token);
                 return await RollOutAsync(api, wanted, _ => Task.CompletedTask, token);
             }
         });
+
+    private async Task<ClusterConfiguration> StoredAsync(ApiClient api, ConfigurationChange change, CancellationToken cancel)
+    {
+        var map = await ClusterObjects.FindMapAsync(api, cancel);
+        var current = ClusterObjects.ConfigurationIn(map);
+        // A file says for itself whether there is a profile.
+        if (change.File is null)
+            LostSettings.RefuseToLoseProfile(map!, hostSet.First);
+        return current;
+    }
 
     private async Task RefuseLossAsync(
         ApiClient api,

@@ -43,9 +43,10 @@ internal sealed record AdoptRestored(ClusterDocuments Cluster, IReadOnlyList<str
             var (restored, wanted) = (await ClusterObjects.ConfigurationAsync(api, cancel), Cluster.Read());
             RequireSameNetworks(restored, wanted);
             if (restored.WireGuard is not null && wanted.WireGuard is null)
-                agent.Steps.Warn(
-                    "the backup's cluster encrypted its pod traffic, and this one does not: the file lacks networks.encryption"
-                );
+                throw new ClusterException("the backup's cluster encrypted its pod traffic, and the file lacks networks.encryption")
+                {
+                    Hint = "set it to wireguard or none, and run the same command again",
+                };
         }
         foreach (var (space, name) in Outdated)
         {

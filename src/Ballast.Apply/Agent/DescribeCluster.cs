@@ -32,7 +32,8 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
     protected override async Task<ClusterFacts> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();
-        var current = await ClusterObjects.ConfigurationAsync(api, cancel);
+        var map = await ClusterObjects.FindMapAsync(api, cancel);
+        var current = ClusterObjects.ConfigurationIn(map);
         var nodes = (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items;
         var members = current.ExternalEtcd is null || HasEtcdHosts ? await MembersAsync(agent, cancel) : [];
         var volumes = (await api.Resources<V1PersistentVolume>().ListAsync(ListScope.All, cancel)).Items;
@@ -58,7 +59,8 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
                 OverridesEtcdServers = current.ApiServerArguments.Any(flag => flag.Key == ControlPlaneEtcd.Flag),
                 NodeAddresses = await new NodeAddressRecord(api).ReadAsync(cancel),
                 VerifiesKubelets = current.VerifiesKubelets,
-                WireGuard = current.WireGuard ?? WireGuardStage.Off,
+                // With a lost key it is neither on nor off, so a file that says either gets its step.
+                WireGuard = current.WireGuard ?? (LostSettings.WireGuard(map, nodes) is null ? WireGuardStage.Off : WireGuardStage.Send),
                 RefusesKubelets =
                     KubeletVerification.Of(current, agent.Paths, api, agent.Time) is { } kubelets
                     && await kubelets.RefusedAsync(cancel) is not [],

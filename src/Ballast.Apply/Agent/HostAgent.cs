@@ -62,6 +62,7 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 
     private async Task<object> RunAsync(Request request, CancellationToken cancel)
     {
+        HostOwnership.RefuseForeign(paths);
         try
         {
             return await request.AnswerAsync(this, cancel);

@@ -46,8 +46,8 @@ public sealed class ScheduledBackups(IHostSet hostSet, TimeProvider time)
     ) =>
         WithApiAsync<IReadOnlyList<string>>(async api =>
         {
-            Check(settings, keyFile, s3Credentials);
             using var held = hostSet.Lock();
+            Check(settings, keyFile, s3Credentials);
             await BackupSettingsMap.SaveAsync(api, settings, cancel);
             await ClusterObjects.EnsureBackupControllerRoleAsync(api, cancel);
             var cluster = await ClusterObjects.ConfigurationAsync(api, cancel);

@@ -16,9 +16,15 @@ public static class WireGuardApi
 
     public const string InvalidStage = $"{StageKey} in the ConfigMap kube-system/kubeadm-config should be Off, Accept, Send or Require";
 
-    /// <returns>Null if the ConfigMap names an unknown one.</returns>
+    /// <summary>Where kube-proxy keeps the node's stage. A flag of its own would keep an older build from running the manifest.</summary>
+    public static string StageFileBeside(string probeStateFile) => Path.ChangeExtension(probeStateFile, ".wireguard.json");
+
+    /// <summary>False for a cluster that has never encrypted, but also for one whose ConfigMap has lost the key.</summary>
+    public static bool HasKey(IDictionary<string, string>? data) => data?.ContainsKey(StageKey) == true;
+
+    /// <returns>Null if the ConfigMap names none, or an unknown one.</returns>
     public static WireGuardStage? StageIn(IDictionary<string, string>? data) =>
-        data?.TryGetValue(StageKey, out var text) == true ? ParseStage(text.Trim()) : WireGuardStage.Off;
+        data?.TryGetValue(StageKey, out var text) == true ? ParseStage(text.Trim()) : null;
 
     internal static WireGuardStage? ParseStage(string text) =>
         Enum.GetNames<WireGuardStage>().Contains(text) ? Enum.Parse<WireGuardStage>(text) : null;

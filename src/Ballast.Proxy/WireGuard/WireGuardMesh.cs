@@ -58,6 +58,7 @@ internal sealed class WireGuardMesh(
     public async Task<bool> SetAsync(NodeNetwork network, CancellationToken cancel)
     {
         _obstacle = null;
+        await stages.SaveAsync(network.Stage, cancel);
         if (network.Stage == WireGuardStage.Off)
         {
             if (

@@ -33,6 +33,15 @@ internal sealed class HostSetSelection
             ? new MachineHostSet(machine, Environment.ProcessPath!, TimeProvider.System)
             : new LabHostSet(_cluster.Directory(result), Environment.ProcessPath!, TimeProvider.System);
 
+    /// <summary>As <see cref="Of"/>, for a command that is going to change them. It refuses before it asks or reads anything.</summary>
+    /// <exception cref="ClusterException">There is no such cluster, or the machine is no host of ours.</exception>
+    public IHostSet ToChange(ParseResult result)
+    {
+        if (Machine(result) is { } machine)
+            HostOwnership.RefuseForeign(machine);
+        return Of(result);
+    }
+
     /// <summary>The selected hosts' names and files, also of a machine whose setup has failed.</summary>
     public IReadOnlyList<(string Name, HostPaths Paths)> HostsHere(ParseResult result) =>
         Machine(result) is { } machine

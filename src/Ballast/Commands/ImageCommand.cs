@@ -84,7 +84,7 @@ internal static class ImageCommand
 
         async Task<int> RunAsync(ClusterMachines? machines, ParseResult result, CancellationToken cancel)
         {
-            var nodes = new Nodes(() => selection.Of(result), machines, cancel);
+            var nodes = new Nodes(() => selection.ToChange(result), machines, cancel);
             await run(nodes, result, cancel);
             return nodes.ExitCode;
         }

@@ -102,9 +102,7 @@ internal static class InitCommand
         command.OnRun(
             async (result, cancel) =>
             {
-                var file = result.GetValue(config) is { } given
-                    ? InitConfiguration.Read(given.FullName, Components)
-                    : new InitConfiguration();
+                var file = Read(result.GetValue(config), phase);
                 var settings = host.Settings(result, file.Host);
                 var self = host.Host(result, settings);
                 var cluster = file.Cluster with
@@ -158,6 +156,15 @@ internal static class InitCommand
             }
         );
         return command;
+    }
+
+    private static InitConfiguration Read(FileInfo? file, string? phase)
+    {
+        if (file is null)
+            return new();
+        return phase?.Split('/')[0] == "upload-config"
+            ? InitConfiguration.ReadShared(file.FullName, Components)
+            : InitConfiguration.Read(file.FullName, Components);
     }
 
     public static Option<bool> DryRunOption() => new("--dry-run") { Description = "List what would be written, without writing it." };

@@ -35,6 +35,7 @@ internal static class RejoinCommand
                 var isSupervisor = result.GetValue(ifMoved);
                 if (isSupervisor && HostIdentity.NodeName(paths) is null)
                     return 0;
+                HostOwnership.RefuseForeign(paths);
                 var host = HostIdentity.Read(paths);
                 var change = new AddressChange(host, new ConsoleSteps(TimeProvider.System), TimeProvider.System);
                 await change.RefuseCloneAsync(isUnasked: isSupervisor, cancel);

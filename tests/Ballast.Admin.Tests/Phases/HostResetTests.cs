@@ -105,7 +105,11 @@ public sealed class HostResetTests : IDisposable
     }
 
     private void UseRuntime(string endpoint) =>
-        AtomicFile.Write(Paths.KubeletFlags, $"KUBELET_KUBEADM_ARGS=\"--container-runtime-endpoint={endpoint}\"\n", AtomicFile.Public);
+        AtomicFile.Write(
+            Paths.KubeletFlags,
+            $"KUBELET_KUBEADM_ARGS=\"--container-runtime-endpoint={endpoint} --static-pod-runtime-endpoint=process://\"\n",
+            AtomicFile.Public
+        );
 
     private Task<bool> ResetAsync(string script, bool force = false, bool leavesNode = false)
     {

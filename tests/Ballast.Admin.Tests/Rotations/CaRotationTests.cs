@@ -41,7 +41,7 @@ public sealed class CaRotationTests : IDisposable
         File.Copy(_controlPlane.Pki("ca.crt"), _worker.Pki("ca.crt"));
         File.Copy(_controlPlane.Kubeconfig("kubelet.conf"), _worker.Kubeconfig("kubelet.conf"));
         File.WriteAllText(_worker.KubeletConfig, "address: 127.0.9.101\n");
-        KubeletDaemon.KeepFlags(new("kubelet", ["ballast", "kubelet", "--v=0"]), _worker);
+        KubeletDaemon.KeepFlags(new("kubelet", ["ballast", "kubelet", "--static-pod-runtime-endpoint=process://"]), _worker);
         _keys = new(Path.Combine(_folder.Path, "keys"));
         _keys.Generate(_controlPlane, HostCertificate.Authorities, _time);
     }

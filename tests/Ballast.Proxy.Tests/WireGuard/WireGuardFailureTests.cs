@@ -186,6 +186,36 @@ public sealed class WireGuardFailureTests(Lab lab) : WireGuardTest<Lab>(lab)
         await StoreAsync("Require");
     }
 
+    /// <summary>So it is after the ConfigMap was made anew, or restored with the Nodes from before the encryption.</summary>
+    [Fact]
+    public async Task Settings_without_the_key_do_not_turn_it_off_even_across_a_restart()
+    {
+        await ReachAsync(WireGuardStage.Require);
+        await Api.PutAsync<V1ConfigMap>("kubeadm-config", "data: {other: ''}", "kube-system");
+        await Lab.StopAsync();
+        const string Forget = $$"""{"metadata": {"annotations": {"{{WireGuardApi.StatusAnnotation}}": null} } }""";
+        foreach (var node in Nodes)
+            await Api.Client.Resources<V1Node>().MergePatchAsync(null, node, Forget, Cancel);
+
+        Lab.Start();
+
+        foreach (var node in Nodes)
+            await ReportsAsync(node, "Require");
+        Assert.False(await ShowsAsync(() => EchoAsync("a", "10.244.2.2:7")));
+        await StoreAsync("Require");
+    }
+
+    /// <summary>That is how the <c>apply</c> of 0.12.0 ends, and nothing is encrypted at that stage.</summary>
+    [Fact]
+    public async Task From_Accept_a_removed_key_means_Off()
+    {
+        await ReachAsync(WireGuardStage.Accept);
+
+        await Api.PutAsync<V1ConfigMap>("kubeadm-config", "data: {other: ''}", "kube-system");
+
+        await ReportsAsync("node-1", null);
+    }
+
     [Fact]
     public async Task A_deleted_interface_comes_back_with_its_key_so_that_no_API_is_needed()
     {

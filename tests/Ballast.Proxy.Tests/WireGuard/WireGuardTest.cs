@@ -33,9 +33,8 @@ public abstract class WireGuardTest<TLab>(TLab lab) : LabTest<TLab>(lab)
             Lab[node].Set("1", "ipv4/conf/all/rp_filter", "ipv4/conf/all/src_valid_mark");
             await Lab[node].RunAsync("nft", FirewalldFilter);
         }
-        var stage = WireGuardApi
-            .StageIn((await Api.Client.Resources<V1ConfigMap>().FindAsync("kube-system", "kubeadm-config", Cancel))?.Data)!
-            .Value;
+        var map = await Api.Client.Resources<V1ConfigMap>().FindAsync("kube-system", "kubeadm-config", Cancel);
+        var stage = WireGuardApi.StageIn(map?.Data) ?? WireGuardStage.Off;
         do
         {
             stage += Math.Sign(target - stage);

@@ -14,7 +14,7 @@ internal static class CredentialHostSelection
         var (selection, time) = (new HostSetSelection(command), TimeProvider.System);
         command.OnRun(
             (result, cancel) =>
-                run(CredentialHosts.Of(selection.Of(result), new ConsoleSteps(time), time), selection.Flags(result), result, cancel)
+                run(CredentialHosts.Of(selection.ToChange(result), new ConsoleSteps(time), time), selection.Flags(result), result, cancel)
         );
         return command.WithFile(
             async (machines, result, cancel) =>

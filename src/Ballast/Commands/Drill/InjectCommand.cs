@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ballast.Admin.Hosts;
 using Ballast.Apply.Faults;
 using Ballast.Kubelet.Containerd;
 
@@ -17,6 +18,7 @@ internal static class InjectCommand
             {
                 if (result.GetValue<string>("--root-dir") != "/")
                     throw new Admin.ClusterException("faults are injected into whole machines: leave out --root-dir", 2);
+                HostOwnership.RefuseForeign(new("/"));
                 var time = TimeProvider.System;
                 var faults = new MachineFaults(Environment.ProcessPath!, new(BusyboxImage.LoadAsync, new ConsoleSteps(time)), time);
                 Console.WriteLine(await faults.RunAsync(result.GetValue(request)!, cancel));

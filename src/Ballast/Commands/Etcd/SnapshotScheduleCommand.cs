@@ -36,7 +36,7 @@ internal static class SnapshotScheduleCommand
         command.OnRun(
             async (result, cancel) =>
             {
-                var hostSet = scope.Of(result);
+                var hostSet = scope.ToChange(result);
                 var schedule = new ScheduledBackups(hostSet, TimeProvider.System);
                 if (result.GetValue(remove))
                 {
