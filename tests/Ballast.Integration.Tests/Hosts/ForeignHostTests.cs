@@ -39,10 +39,10 @@ public sealed class ForeignHostTests : IAsyncLifetime
         string[] commands =
         [
             "certs renew all",
-            $"etcd snapshot schedule @daily --target {_root}/backups --key {_root}/key",
+            $"etcd snapshot schedule 0+0+*+*+* --target {_root}/backups --key {_root}/key",
             "etcd snapshot schedule --remove",
             $"etcd snapshot restore {_root}/key --yes",
-            "etcd recover --yes",
+            "etcd recover --from cp1 --yes",
             "etcd replace",
             "upgrade plan",
             "upgrade apply --yes",
@@ -63,22 +63,25 @@ public sealed class ForeignHostTests : IAsyncLifetime
         ];
         var before = Files();
 
-        foreach (var command in commands)
+        await Assert.AllAsync(commands, async command =>
         {
             var result = await BallastAsync(command);
 
             Assert.True(before.SequenceEqual(Files()), $"{command} has changed {string.Join(", ", Files().Except(before))}");
             Assert.True(result.Code == 2 && result.Error.Contains("Ballast has not set up"), $"{command}: {result.Error}");
-        }
+        });
     }
 
     [Fact]
     public async Task A_command_that_only_reads_still_works() =>
         Assert.Contains("apiserver", (await BallastAsync("certs check-expiration")).MustSucceed().Output, StringComparison.Ordinal);
 
-    /// <summary>In a network of its own, where nothing answers.</summary>
+    /// <summary>In a network of its own, where nothing answers. A plus stands for a space within an argument.</summary>
     private Task<ShellResult> BallastAsync(string command) =>
-        Shell.RunAsync("unshare", ["--net", TestCluster.Program, .. command.Split(' '), "--root-dir", _root]);
+        Shell.RunAsync(
+            "unshare",
+            ["--net", TestCluster.Program, .. command.Split(' ').Select(word => word.Replace('+', ' ')), "--root-dir", _root]
+        );
 
     private List<string> Files() =>
         [

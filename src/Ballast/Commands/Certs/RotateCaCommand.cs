@@ -58,7 +58,7 @@ internal static class RotateCaCommand
         command.OnRun(
             async (result, cancel) =>
             {
-                var hostSet = scope.Of(result);
+                var hostSet = scope.ToChange(result);
                 if (result.GetValue(progress))
                 {
                     Output.WriteJson(await RotationState.ReadAsync(hostSet, cancel));
