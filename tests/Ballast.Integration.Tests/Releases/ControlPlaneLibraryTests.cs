@@ -87,7 +87,7 @@ public sealed class ControlPlaneLibraryTests : IAsyncLifetime
             $"{Encode("""{"alg": "RS256"}""")}.{Encode($$"""{"iss": "{{issuer.Url}}", "aud": "k8s", "sub": "jane", "exp": 4000000000}""")}";
         var signature = key.SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         var review =
-            $"{{apiVersion: authentication.k8s.io/v1, kind: TokenReview, spec: {{token: {signed}.{Base64Url.EncodeToString(signature)}}}}}";
+            $"apiVersion: authentication.k8s.io/v1\nkind: TokenReview\nspec: {{token: {signed}.{Base64Url.EncodeToString(signature)}}}";
 
         await TestCluster.EventuallyAsync(
             async () => await _cluster.KubectlWithAsync(review, "create", "-f", "-", "-o", "jsonpath={..username}") == $"{issuer.Url}#jane",

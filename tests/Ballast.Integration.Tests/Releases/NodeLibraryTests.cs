@@ -23,6 +23,7 @@ public sealed class NodeLibraryTests(LibraryCluster fixture) : IClassFixture<Lib
     {
         await Cluster.KubectlWithAsync(
             $$"""
+            ---
             {apiVersion: v1, kind: Pod, metadata: {name: signed}, spec: {
               containers: [{name: app, image: "{{fixture.PrivateImage}}", volumeMounts: [{name: v, mountPath: /v}]}],
               volumes: [{name: v, projected: {sources: [
