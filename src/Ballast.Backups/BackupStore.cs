@@ -12,6 +12,8 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     /// <summary>How long files without a manifest are assumed to belong to a backup in progress.</summary>
     private static readonly TimeSpan Unfinished = TimeSpan.FromHours(1);
 
+    private static readonly TimeSpan ClocksMayDiffer = TimeSpan.FromMinutes(5);
+
     public string Description => target.Description;
 
     /// <summary>The backups' key; null if there is none. It is read for each use, so that it can be replaced.</summary>
@@ -37,7 +39,25 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
             // One that is gone meanwhile is being pruned.
             found.AddRange(read.OfType<StoredBackup>());
         }
-        return found;
+        return InTrueOrder(found);
+    }
+
+    /// <summary>
+    /// A backup that a wrong clock has dated in the future would stay the newest until that day: restores would take it, and no alert
+    /// would fire. So it goes before the first one of its cluster that has a higher revision.
+    /// </summary>
+    private List<StoredBackup> InTrueOrder(List<StoredBackup> byName)
+    {
+        var future = time.GetUtcNow() + ClocksMayDiffer;
+        var isEarly = byName.ToLookup(stored => stored.Backup.Time > future && stored.Backup.Cluster is not null);
+        var ordered = isEarly[false].ToList();
+        foreach (var early in isEarly[true])
+        {
+            var (cluster, revision) = (early.Backup.Cluster, early.Backup.Revision);
+            var next = ordered.FindIndex(stored => stored.Backup.Cluster == cluster && stored.Backup.Revision > revision);
+            ordered.Insert(next < 0 ? ordered.Count : next, early);
+        }
+        return ordered;
     }
 
     /// <summary>Those of one cluster, oldest first.</summary>
@@ -197,9 +217,10 @@ public sealed class BackupStore(IBackupTarget target, TimeProvider time)
     }
 
     /// <summary>Removes leftovers of crashed writers. Files that may still be in progress stay.</summary>
-    public async Task RemoveUnfinishedAsync(CancellationToken cancel)
+    /// <param name="noLaterThan">What another clock says of the present time.</param>
+    public async Task RemoveUnfinishedAsync(CancellationToken cancel, DateTimeOffset? noLaterThan = null)
     {
-        var before = time.GetUtcNow() - Unfinished;
+        var before = (noLaterThan < time.GetUtcNow() ? noLaterThan.Value : time.GetUtcNow()) - Unfinished;
         await target.RemoveUnfinishedAsync(before, cancel);
         foreach (
             var files in (await target.ListAsync(cancel, new(Backup.FilePrefix)))

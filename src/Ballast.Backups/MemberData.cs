@@ -16,6 +16,7 @@ public static class MemberData
     /// Distinguishes this cluster from every other with the same members: with the same snapshot, members and token the ids are the same.
     /// </param>
     /// <param name="cancel">Ends the tool, and leaves what it has written so far.</param>
+    /// <param name="isScratch">The tool runs as a <see cref="ScratchProcess"/>.</param>
     /// <exception cref="ClusterException">There is no such tool, or it refuses, with its reason.</exception>
     public static async Task MakeAsync(
         string snapshot,
@@ -24,7 +25,8 @@ public static class MemberData
         string peerUrl,
         IEnumerable<(string Name, string PeerUrl)> members,
         string token,
-        CancellationToken cancel
+        CancellationToken cancel,
+        bool isScratch = false
     )
     {
         var tool = await RestoreTool.FindAsync(cancel);
@@ -37,7 +39,11 @@ public static class MemberData
             $"--initial-cluster-token={token}"
         );
         // It takes as long as the snapshot is large.
-        if ((await (restore with { Timeout = Timeout.InfiniteTimeSpan }).RunAsync(cancel)).Failure is { } failure)
-            throw new ClusterException($"{Path.GetFileName(tool.Program)} cannot restore {snapshot}: {failure}");
+        restore = restore with { Timeout = Timeout.InfiniteTimeSpan };
+        var (result, program) = (await (isScratch ? ScratchProcess.Of(restore) : restore).RunAsync(cancel), Path.GetFileName(tool.Program));
+        if (result.Failure is not { } failure)
+            return;
+        var message = $"{program} cannot restore {snapshot}: {failure}";
+        throw isScratch ? ScratchProcess.Failure(program, result.ExitCode, result.Error, message) : new(message);
     }
 }

@@ -61,6 +61,8 @@ internal sealed class ScratchEtcd : IAsyncDisposable
     /// <summary>A client, disposed with this instance.</summary>
     public EtcdClient Client => _client ?? throw new InvalidOperationException("the scratch etcd does not run");
 
+    public bool HasExited => _process?.HasExited ?? true;
+
     /// <summary>Its data folder.</summary>
     public string Data => Path.Combine(_folder, "data");
 
@@ -79,7 +81,8 @@ internal sealed class ScratchEtcd : IAsyncDisposable
         CreateAsync(
             parent,
             time,
-            scratch => MemberData.MakeAsync(snapshot, scratch.Data, Member, PeerUrl, [(Member, PeerUrl)], "scratch", cancel),
+            scratch =>
+                MemberData.MakeAsync(snapshot, scratch.Data, Member, PeerUrl, [(Member, PeerUrl)], "scratch", cancel, isScratch: true),
             cancel
         );
 
@@ -159,9 +162,10 @@ internal sealed class ScratchEtcd : IAsyncDisposable
                 _forceNewCluster = false;
                 return;
             }
+            int? exitCode = _process.HasExited ? _process.ExitCode : null;
             await StopAsync();
             if (attempt == 3 || !LogTail().Contains("address already in use", StringComparison.Ordinal))
-                throw new ClusterException($"etcd does not start with the restored data: {LogTail()}");
+                throw ScratchProcess.Failure("etcd", exitCode, LogTail(500), $"etcd does not start with the restored data: {LogTail()}");
         }
     }
 
@@ -236,12 +240,8 @@ internal sealed class ScratchEtcd : IAsyncDisposable
             "--log-level=warn",
             .. _forceNewCluster ? ["--force-new-cluster"] : Array.Empty<string>(),
         ];
-        // Use a new session, so that Ctrl-C reaches only the command, which then stops etcd itself.
-        return new ProcessSpec("setsid", ["sh", "-c", Guarded, "sh", .. command])
-        {
-            WorkingDirectory = _folder,
-            CapturesOutput = false,
-        }.Start();
+        var guarded = new ProcessSpec("sh", ["-c", Guarded, "sh", .. command]) { WorkingDirectory = _folder, CapturesOutput = false };
+        return ScratchProcess.Of(guarded).Start();
     }
 
     private async Task<bool> AnswersAsync(CancellationToken cancel)
@@ -295,8 +295,8 @@ internal sealed class ScratchEtcd : IAsyncDisposable
         }
     }
 
-    private string LogTail() =>
+    private string LogTail(int lines = 3) =>
         File.Exists(Path.Combine(_folder, "etcd.log"))
-            ? string.Join(' ', File.ReadLines(Path.Combine(_folder, "etcd.log")).TakeLast(3))
+            ? string.Join(' ', File.ReadLines(Path.Combine(_folder, "etcd.log")).TakeLast(lines))
             : "it logged nothing";
 }

@@ -7,8 +7,10 @@ using Ballast.Client.Remediation;
 namespace Ballast.Client;
 
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(DeferredJob[]))]
 [JsonSerializable(typeof(ExecPlugin.ExecCredential))]
 [JsonSerializable(typeof(FencingPromise.Stored))]
+[JsonSerializable(typeof(IReadOnlyList<DeferredJob>))]
 [JsonSerializable(typeof(IReadOnlyList<RemediationAction>))]
 [JsonSerializable(typeof(PartialObjectMetadata))]
 [JsonSerializable(typeof(RemediationAction[]))]

@@ -19,6 +19,9 @@ internal static class RemediationMetrics
         metrics.Gauge("ballast_remediation_paused", "1 while self-healing is paused.", [], () =>
             [new Sample(Log().PauseAt(time.GetUtcNow()) is null ? 0 : 1)]
         );
+        metrics.Gauge("ballast_job_deferred_seconds", "For how long one of Ballast's own jobs has been put off.", ["kind", "host"], () =>
+            Log().DeferredAt(time.GetUtcNow()).Select(job => new Sample((time.GetUtcNow() - job.Since).TotalSeconds, job.Kind, job.Host))
+        );
 
         RemediationLog Log() => RemediationLog.In(maps.List().SingleOrDefault());
     }

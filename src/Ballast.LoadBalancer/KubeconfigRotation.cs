@@ -1,5 +1,4 @@
 using System.Net;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.Client;
 using Ballast.Client.Certificates;
@@ -16,9 +15,11 @@ internal sealed class KubeconfigRotation(string path, ApiClient api, TimeProvide
     : CertificateRotation(Signer.LoadBalancer, api, time, Random.Shared, logger)
 {
     private readonly KubeconfigFile _file = new(path);
-    private string? _requestedWith;
+    private string? _replaced;
 
     protected override bool IsNeeded => false;
+
+    protected override string LastRotationFile => path + ".rotation.pem";
 
     /// <param name="balancer">Its requests go through the load balancer itself.</param>
     public static async Task RunAsync(string path, IPEndPoint balancer, TimeProvider time, ILogger logger, CancellationToken cancel)
@@ -32,19 +33,18 @@ internal sealed class KubeconfigRotation(string path, ApiClient api, TimeProvide
         kubeconfig.ClientCertificate?.Subject == $"CN={Signer.LoadBalancerUser}"
         && new KubeconfigDocument(ConfigurationFile.Parse(kubeconfig.Text, "")).CurrentUser["client-certificate-data"].IsSet;
 
-    protected override X509Certificate2? Current() => _file.Current is var now && Renews(now) ? new(now.ClientCertificate!) : null;
-
-    protected override CertificateRequest Request(X509Certificate2? current, ECDsa key)
+    protected override X509Certificate2? Current()
     {
-        _requestedWith = current!.Thumbprint;
-        return base.Request(current, key);
+        var now = _file.Current;
+        _replaced = now.ClientCertificate?.Thumbprint;
+        return Renews(now) ? new(now.ClientCertificate!) : null;
     }
 
     protected override void Save(string certificatePem, string keyPem)
     {
         var now = _file.Current;
         // The old one may be about to be revoked, with all that was issued through it.
-        if (now.ClientCertificate?.Thumbprint != _requestedWith)
+        if (now.ClientCertificate?.Thumbprint != _replaced)
             throw new InvalidOperationException($"{path} has got another certificate meanwhile, which stays");
         var kubeconfig = new KubeconfigDocument(ConfigurationFile.Parse(now.Text, path));
         kubeconfig.Embed(kubeconfig.CurrentUser, "client-certificate", certificatePem);

@@ -23,6 +23,7 @@ public sealed class AdminTests
         // What hosts have together, and how it is changed with nobody noticing.
         "EtcdQuorum",
         "Rollouts",
+        "Jobs",
         "Certificates",
         "SelfRepair",
         // Making hosts, and clusters of them.

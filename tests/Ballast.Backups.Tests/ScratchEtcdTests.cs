@@ -1,8 +1,11 @@
 using System.Text.RegularExpressions;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
+using Ballast.Backups.Proofs;
+using Ballast.ComponentBase.Linux;
 using Ballast.Etcd;
 using Ballast.Testing.Etcd;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.Backups.Tests;
 
@@ -38,6 +41,28 @@ public sealed class ScratchEtcdTests : IDisposable
         }
         Assert.Empty(Directory.EnumerateFileSystemEntries(Parent));
         Assert.True(ListeningPort.IsFree(System.Net.IPAddress.Loopback, endpoint.Port));
+    }
+
+    [Theory]
+    [InlineData("kill -KILL $$", null)]
+    [InlineData("echo 'Out of memory.'; exit 134", null)]
+    [InlineData("echo 'write db: no space left on device'; exit 1", null)]
+    [InlineData("echo $(cat /proc/self/oom_score_adj) $(($(nice) > 9)); exit 1", "1000 1")]
+    public async Task A_scratch_server_is_the_first_to_be_killed_and_that_is_no_verdict(string server, string? failure)
+    {
+        var program = Path.Combine(_folder.Path, "server");
+        AtomicFile.Write(program, $"#!/bin/sh\n{server}\n", AtomicFile.Secret | UnixFileMode.UserExecute);
+        var proof = new SnapshotProof(program, Parent, new LoggedSteps(NullLogger.Instance), TimeProvider.System, Random.Shared, "k");
+        var snapshot = await SnapshotAsync();
+
+        if (failure is null)
+            await Assert.ThrowsAsync<ClusterException>(() => proof.RunAsync(snapshot, Cancel));
+        else
+            Assert.EndsWith(
+                $"with the restored data: {failure}",
+                (await proof.RunAsync(snapshot, Cancel)).Reason,
+                StringComparison.Ordinal
+            );
     }
 
     [Fact]
@@ -87,7 +112,7 @@ public sealed class ScratchEtcdTests : IDisposable
         await using var cluster = await EtcdCluster.StartAsync();
         using var etcd = cluster.CreateClient();
         for (var i = 0; i < 3; i++)
-            await etcd.KeyValues.CreateAsync($"k/{i}", "v"u8.ToArray(), 0, Cancel);
+            await etcd.KeyValues.CreateAsync($"k/{i}", """{"kind": "Pod"}"""u8.ToArray(), 0, Cancel);
         var file = Path.Combine(_folder.Path, "snapshot.db");
         await new SnapshotSave(etcd, TimeProvider.System).RunAsync(file, Cancel);
         return file;

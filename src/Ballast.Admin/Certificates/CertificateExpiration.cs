@@ -23,6 +23,10 @@ public sealed record CertificateExpiration(
     [JsonPropertyName("residualTime")]
     public long ResidualSeconds => (long)ResidualTime.TotalSeconds;
 
+    /// <summary>Its start, if that is still ahead by the host's clock.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? NotValidBefore { get; init; }
+
     /// <summary>All certificates of a host, its CAs last.</summary>
     /// <param name="host">Its name.</param>
     /// <param name="paths">Its files.</param>
@@ -44,7 +48,10 @@ public sealed record CertificateExpiration(
                 end - now,
                 HostCertificate.AuthorityName(certificate.Authority),
                 !File.Exists(authorities.Pki(certificate.Authority + ".key"))
-            );
+            )
+            {
+                NotValidBefore = parsed.NotBefore > now ? parsed.NotBefore.ToUniversalTime() : null,
+            };
         }
         foreach (var authority in HostCertificate.Authorities.Where(a => File.Exists(paths.Pki(a + ".crt"))))
         {
@@ -57,7 +64,10 @@ public sealed record CertificateExpiration(
                 end - now,
                 "",
                 !File.Exists(authorities.Pki(authority + ".key"))
-            );
+            )
+            {
+                NotValidBefore = parsed.NotBefore > now ? parsed.NotBefore.ToUniversalTime() : null,
+            };
         }
     }
 }

@@ -12,6 +12,10 @@ namespace Ballast.Admin.Certificates;
 /// reload them without a restart. It needs neither the API nor etcd, so it also helps a cluster whose certificates have all expired.
 /// A server's certificate that does not name its host gets those names too. It loses none: any of them may be the endpoint's.
 /// </summary>
+/// <remarks>
+/// The clock may be wrong, on all hosts at once. So a renewed certificate is valid from its predecessor's start, and an automatic renewal
+/// never ends earlier than its predecessor: whatever the time really is, the new one is valid if the old one was.
+/// </remarks>
 /// <param name="authorities">Where the CAs' keys are.</param>
 public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, TimeProvider time)
 {
@@ -20,10 +24,10 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
 
     /// <summary>Renews those of <paramref name="wanted"/> that the host has and whose CA's key is here.</summary>
     /// <param name="wanted">In this order.</param>
-    /// <param name="onlyDue">Only those that are past two thirds of their lifetime, do not name the host, or are revoked.</param>
+    /// <param name="onlyDue">Only those that expire soon, are not valid yet, do not name the host, or are revoked.</param>
     /// <returns>Their names.</returns>
     /// <exception cref="ClusterException">Another command has locked the host's certificates.</exception>
-    /// <exception cref="PkiException">A file is damaged, or a CA has expired.</exception>
+    /// <exception cref="PkiException">A file is damaged, or a CA is not valid now.</exception>
     public async Task<IReadOnlyList<string>> RenewAsync(IEnumerable<HostCertificate> wanted, bool onlyDue, CancellationToken cancel)
     {
         using var held = await LockAsync(paths, time, cancel);
@@ -39,12 +43,19 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
             if (certificate.Read(paths) is not { } pair)
                 continue;
             using var current = HostCertificate.Parse(pair.CertificatePem, certificate.Name);
-            var missing = ServedNames.MissingIn(certificate, paths);
-            if (onlyDue && !IsDue(current) && missing.Count == 0 && !IsRevoked(certificate, current))
-                continue;
             using var ca = CertificateAuthority.Load(authorities.Pki(certificate.Authority));
+            var (missing, revocations) = (ServedNames.MissingIn(certificate, paths), RevocationsOf(certificate));
+            // A node that was removed does not admit itself again.
+            var isRevoked = certificate.Name != "kubelet.conf" && revocations.Covers(ClientCertificate.Of(current));
+            if (onlyDue && !IsDue(current, ca) && missing.Count == 0 && !isRevoked)
+                continue;
+            if (onlyDue && time.GetUtcNow() < ca.NotBefore)
+                throw new PkiException(
+                    $"nothing is renewed, because this host's clock says {time.GetUtcNow():u}, and the CA is valid only from "
+                        + $"{ca.NotBefore.ToUniversalTime():u}; check the clock: timedatectl status"
+                );
             string[] names = missing.Count > 0 && HostIdentity.Name(paths) is { } host ? [host, .. missing] : [.. missing];
-            certificate.Replace(paths, ca.Reissue(current, time, names), time);
+            certificate.Replace(paths, ca.Reissue(current, time, names, [], ValidityAfter(current, revocations, onlyDue)), time);
             renewed.Add(certificate.Name);
         }
         return renewed;
@@ -70,15 +81,26 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
         throw ClusterException.Locked($"the certificates in {paths.Kubernetes}");
     }
 
-    /// <summary>A node that was removed does not admit itself again. The servers log a file that they cannot read.</summary>
-    private bool IsRevoked(HostCertificate kind, X509Certificate2 certificate) =>
-        kind.Name != "kubelet.conf"
-        && new RevocationFolder(paths.Pki(kind.Authority + ".crt"), _ => { }).Read().Covers(ClientCertificate.Of(certificate));
+    /// <summary>The servers log a file that they cannot read.</summary>
+    private RevocationSet RevocationsOf(HostCertificate kind) => new RevocationFolder(paths.Pki(kind.Authority + ".crt"), _ => { }).Read();
 
-    private bool IsDue(X509Certificate2 certificate)
+    /// <summary>In the last third of its lifetime. Of one that was renewed, only the last year counts as that.</summary>
+    private bool IsDue(X509Certificate2 certificate, CertificateAuthority ca)
     {
         DateTimeOffset from = certificate.NotBefore,
             until = certificate.NotAfter;
-        return time.GetUtcNow() >= from + (until - from) * 2 / 3;
+        var (now, year) = (time.GetUtcNow(), TimeSpan.FromDays(CertificateAuthority.CertificateDays));
+        if (now < from || now >= until)
+            return true;
+        // If it ends with its CA, so would the next one.
+        return until < ca.NotAfter && until - now <= (until - from < year ? until - from : year) / 3;
+    }
+
+    private Validity ValidityAfter(X509Certificate2 predecessor, RevocationSet revocations, bool keepsEnd)
+    {
+        var (from, until) = Validity.From(time.GetUtcNow());
+        // A revocation of a user's older certificates goes by their start, and must not reach the new one.
+        var earliest = new[] { predecessor.NotBefore, revocations.ValidBeforeOf(ClientCertificate.Of(predecessor).User) }.Max();
+        return new(earliest < from ? earliest : from, keepsEnd && predecessor.NotAfter > until ? predecessor.NotAfter : until);
     }
 }

@@ -14,6 +14,10 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
 {
     private const string CaFolder = "/etc/ssl/certs";
     private const string CaBundle = $"{CaFolder}/ca-certificates.crt";
+
+    /// <summary>It is ended with SIGKILL: it may lose a SIGTERM, and if it were left it would pass for the script.</summary>
+    private const string StartRenewal = "( export RENEWAL_OF=$$; renew ) & renewal=$!";
+
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AnnouncersLead = TimeSpan.FromSeconds(1);
 
@@ -148,10 +152,14 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
             #!/bin/sh
             # Keeps {Name} running until it is told to stop (SIGTERM). Written by ballast.
             exec </dev/null >>{Quote(log)} 2>&1
+            # A shell exits when it cannot fork. This one then starts over, after a pause for which bash needs no process.
+            start_over() {"{"} exec bash -c 'read -rt 1 <>/dev/ptmx; exec sh "$0"' {Quote(paths.Supervisor(Name))}; {"}"}
+            {Renewal(paths)}
+            trap '[ -z "$renewal" ] || {"{"} kill -KILL "$renewal"; wait "$renewal"; {"}"} 2>/dev/null; [ -n "$stop" ] || start_over' EXIT
             trap 'stop=1; [ -z "$child" ] || kill -TERM "$child" 2>/dev/null' TERM INT
             trap '' HUP
             {CpuPolicy(paths)}
-            {Renewal(paths)}
+            {(Name == "kubelet" ? StartRenewal : "")}
             while [ -z "$stop" ]; do
               # A daemon writes little; what it wrote before the last start is kept once.
               [ "$(stat -c %s {Quote(log)})" -lt 10485760 ] || {"{"} mv {Quote(log)} {Quote(log + ".1")}; exec >>{Quote(log)} 2>&1; {"}"}
@@ -162,7 +170,6 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
               {Rejoin(paths)}
               [ -n "$stop" ] || sleep 0.5
             done
-            [ -z "$renewal" ] || kill "$renewal" 2>/dev/null
 
             """;
     }
@@ -187,18 +194,20 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
             ? ""
             : $"""
                 # Twice a day, hosts with a CA key renew the certificates that are due. This loop ends when the script does.
-                ( ticks=0
-                  while sleep 30 && kill -0 $$ 2>/dev/null; do
+                renew() {"{"}
+                  trap '! kill -0 "$RENEWAL_OF" 2>/dev/null || start_over' EXIT
+                  ticks=0
+                  while sleep 30 && kill -0 "$RENEWAL_OF" 2>/dev/null; do
                     if [ $((ticks % 1440)) = 0 ] && {"{"} [ -e {Quote(paths.Pki("ca.key"))} ] || [ -e {Quote(
                     paths.Pki("etcd/ca.key")
                 )} ]; {"}"}; then
                       {Quote(Command[0])} certs renew all --due --root-dir {Quote(paths.Root)}
                     fi
                     ticks=$((ticks + 1))
-                  done ) &
-                renewal=$!
-                # Right after the fork it loses a SIGTERM, and if it were left it would pass for this script.
-                trap 'kill -KILL "$renewal" 2>/dev/null; wait "$renewal" 2>/dev/null' EXIT
+                  done
+                  exit
+                {"}"}
+                [ -z "$RENEWAL_OF" ] || renew
                 """;
 
     private static string Quote(string word) => $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";

@@ -332,7 +332,9 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
             Directory.Delete(folder, recursive: true);
         // Ballast's own lock files are no longer held.
         var own = Directory.Exists(paths.Kubernetes)
-            ? Directory.EnumerateFiles(paths.Kubernetes, "*.conf").Concat(Directory.EnumerateFiles(paths.Kubernetes, ".*.lock"))
+            ? ((string[])["*.conf", "*.conf.rotation.pem", ".*.lock"]).SelectMany(files =>
+                Directory.EnumerateFiles(paths.Kubernetes, files)
+            )
             : [];
         AtomicFile.DeleteUnfinished(paths.Kubeconfig("*"));
         EtcdPurgeGuard.Remove(paths);

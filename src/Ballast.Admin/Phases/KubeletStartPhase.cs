@@ -82,7 +82,7 @@ public sealed class KubeletStartPhase : IPhase
         // After a restore, the stored one may be from before the profile.
         return !context.Cluster.HasCisProfile
             ? stored
-            : SharedKubeletConfiguration.Default(context.Cluster with { KubeletConfiguration = stored });
+            : SharedKubeletConfiguration.Default(context.Cluster with { KubeletConfiguration = stored }, stored);
     }
 
     internal static Daemon Daemon(PhaseContext context) =>

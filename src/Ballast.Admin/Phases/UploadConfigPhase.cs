@@ -73,7 +73,8 @@ internal sealed class UploadConfigPhase : IPhase
                 $"the ConfigMap kube-system/{SharedKubeletConfiguration.MapName} was lost, and is made from {context.Paths.KubeletConfig}"
             );
         }
-        await ClusterObjects.EnsureKubeletConfigurationAsync(api, cluster, cancel);
+        var present = File.Exists(context.Paths.KubeletConfig) ? await File.ReadAllTextAsync(context.Paths.KubeletConfig, cancel) : null;
+        await ClusterObjects.EnsureKubeletConfigurationAsync(api, cluster, cancel, present);
     }
 
     /// <summary>That role is made after both ConfigMaps.</summary>

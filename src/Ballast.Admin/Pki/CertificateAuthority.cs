@@ -27,6 +27,8 @@ public sealed class CertificateAuthority : IDisposable
 
     public string CertificatePem => _certificate.ExportCertificatePem() + "\n";
 
+    public DateTimeOffset NotBefore => _certificate.NotBefore;
+
     public DateTimeOffset NotAfter => _certificate.NotAfter;
 
     /// <summary>Another CA has signed it.</summary>
@@ -131,7 +133,7 @@ public sealed class CertificateAuthority : IDisposable
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
         if (spec.DnsNames.Count + spec.Addresses.Count > 0)
             request.CertificateExtensions.Add(AlternativeNames(spec.DnsNames, spec.Addresses));
-        return Sign(request, key, time, spec.Lifetime);
+        return Sign(request, key, time, Validity.From(time.GetUtcNow(), spec.Lifetime));
     }
 
     /// <summary>
@@ -141,7 +143,14 @@ public sealed class CertificateAuthority : IDisposable
     public KeyPair Reissue(X509Certificate2 current, TimeProvider time, params string[] more) => Reissue(current, time, more, []);
 
     /// <summary>As above, and without some of the names that it had.</summary>
-    public KeyPair Reissue(X509Certificate2 current, TimeProvider time, IReadOnlyList<string> more, IReadOnlyList<string> without)
+    /// <param name="validity">Null for a year from now.</param>
+    public KeyPair Reissue(
+        X509Certificate2 current,
+        TimeProvider time,
+        IReadOnlyList<string> more,
+        IReadOnlyList<string> without,
+        Validity? validity = null
+    )
     {
         using var key = NewKeyLike(current);
         var request = RequestLike(current, key);
@@ -161,7 +170,7 @@ public sealed class CertificateAuthority : IDisposable
                 )
             );
         }
-        return Sign(request, key, time);
+        return Sign(request, key, time, validity ?? Validity.From(time.GetUtcNow()));
     }
 
     private static X509Extension AlternativeNames(IEnumerable<string> dnsNames, IEnumerable<IPAddress> addresses)
@@ -210,7 +219,7 @@ public sealed class CertificateAuthority : IDisposable
         return ECDsa.Create(ecdsa.ExportParameters(false).Curve);
     }
 
-    private KeyPair Sign(CertificateRequest request, AsymmetricAlgorithm key, TimeProvider time, TimeSpan? lifetime = null)
+    private KeyPair Sign(CertificateRequest request, AsymmetricAlgorithm key, TimeProvider time, Validity validity)
     {
         var now = time.GetUtcNow();
         if (NotAfter <= now)
@@ -220,12 +229,11 @@ public sealed class CertificateAuthority : IDisposable
             );
         if (HasKeyIdentifier)
             request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(_certificate, true, false));
-        var until = now + (lifetime ?? TimeSpan.FromDays(CertificateDays));
+        var (from, until) = validity;
         if (until > NotAfter)
             until = NotAfter;
-        var from = now.AddMinutes(-5);
-        if (from < _certificate.NotBefore)
-            from = _certificate.NotBefore;
+        if (from < NotBefore)
+            from = NotBefore;
         var serial = RandomNumberGenerator.GetBytes(8);
         serial[0] &= 0x7f;
         using var own = _certificate.GetRSAPrivateKey() as AsymmetricAlgorithm ?? _certificate.GetECDsaPrivateKey()!;

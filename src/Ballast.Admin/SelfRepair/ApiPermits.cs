@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Ballast.Admin.Jobs;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Client;
@@ -24,7 +25,7 @@ internal sealed class ApiPermits(Func<ApiClient> connect, TimeProvider time, ILo
     {
         using var api = connect();
         if ((await ClusterObjects.CachedConfigurationAsync(api, cancel)).EtcdSelfRepair == false)
-            throw new ClusterException("etcdSelfRepair is off");
+            throw new ClusterException("etcdSelfRepair is off") { Hint = "turn it on, or do the job yourself: ballast etcd --help" };
         var log = RemediationLog.In((await api.Resources<V1ConfigMap>().ListCachedAsync(RemediationLog.Scope, cancel)).FirstOrDefault());
         if (log.PauseAt(time.GetUtcNow()) is not null)
             throw Paused();
@@ -36,6 +37,23 @@ internal sealed class ApiPermits(Func<ApiClient> connect, TimeProvider time, ILo
         if (!request.IsResumed && _limited.TryGetValue(request.Kind, out var at) && time.GetElapsedTime(at) < AfterRateLimit)
             throw RateLimited(request);
         using var api = connect();
+        // A repair waits for no job: it makes the quorum whole, and the jobs stop by themselves while it is not.
+        if (request.Kind == RemediationKind.EtcdDefragmentation.Name)
+            await JobTurn.HoldAsync(
+                api,
+                request.Kind,
+                request.Host,
+                TimeSpan.Zero,
+                time,
+                _ => LockedAsync(api, request, work, cancel),
+                cancel
+            );
+        else
+            await LockedAsync(api, request, work, cancel);
+    }
+
+    private async Task LockedAsync(ApiClient api, PermitRequest request, Func<CancellationToken, Task> work, CancellationToken cancel)
+    {
         // It names no process: the kubelet lives on, so a lock that it could not give back would never pass for abandoned.
         var holder = $"the kubelet ({request.Kind} of {request.Host}, {RandomNumberGenerator.GetHexString(8, lowercase: true)})";
         await new ChangeLock(new LeaseLock(api, "kube-system", ChangeLock.LeaseName, holder), new LoggedSteps(logger), time).RunAsync(

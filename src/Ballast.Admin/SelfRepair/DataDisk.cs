@@ -1,4 +1,5 @@
 using Ballast.Admin.Files;
+using Ballast.Admin.Jobs;
 using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Admin.SelfRepair;
@@ -6,9 +7,6 @@ namespace Ballast.Admin.SelfRepair;
 /// <summary>The file system of a member's data folder, which itself may be gone.</summary>
 internal sealed class DataDisk(string folder)
 {
-    /// <summary>etcd reserves two files of 64 MiB for its log.</summary>
-    private const long Reserve = 256L << 20;
-
     public string MountPoint => MountPoints.Of(folder);
 
     private string Nearest => MountPoints.Nearest(folder);
@@ -16,7 +14,7 @@ internal sealed class DataDisk(string folder)
     /// <exception cref="ClusterException">It has no room for another database of this size, or cannot be written.</exception>
     public void RequireRoomFor(long databaseBytes)
     {
-        if (new DriveInfo(Nearest).AvailableFreeSpace < databaseBytes + Reserve)
+        if (new DriveInfo(Nearest).AvailableFreeSpace < databaseBytes + DiskSpace.Reserve)
             throw new ClusterException($"the disk of {folder} has no room for another copy of the database") { Hint = $"df -h {Nearest}" };
         var probe = Path.Combine(Nearest, ".ballast-probe");
         try

@@ -1,6 +1,8 @@
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Jobs;
 using Ballast.Client;
+using Ballast.Client.Remediation;
 using Ballast.ComponentBase.Commands;
 using Ballast.Etcd;
 using Microsoft.Extensions.Logging;
@@ -25,6 +27,7 @@ public sealed class EtcdKeeper
     private readonly ILogger _logger;
     private readonly LoggedSteps _steps;
     private readonly HashCheck _hashes;
+    private readonly HashSet<RemediationKind> _deferred = [];
     private readonly TaskCompletionSource _firstStart = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private MemberManifest? _manifest;
@@ -59,8 +62,9 @@ public sealed class EtcdKeeper
         init;
     }
 
-    private ApiPermits Api =>
-        field ??= new(() => ClientFactory.Create(_paths.Kubeconfig("admin.conf"), ApiPermits.Component), _time, _logger);
+    private ApiPermits Api => field ??= new(Connect, _time, _logger);
+
+    private DeferralReports Reports => field ??= new(Connect, _manifest!.Host.Name, _time, _logger);
 
     private MemberDefragmentation Defragmentation => field ??= new(Permits, _steps, _time);
 
@@ -140,7 +144,8 @@ public sealed class EtcdKeeper
         if (await DamageAsync(own, manifest, member, status, cancel) is { } damage)
         {
             _subject = $"The etcd member {member.Member} is not replaced yet, though {damage}";
-            await new MemberRepair(own, manifest, Permits, _steps, _time).BeginAsync(member, damage, cancel);
+            var replacement = new MemberRepair(own, manifest, Permits, _steps, _time);
+            await ReportedAsync(RemediationKind.EtcdMemberReplacement, () => replacement.BeginAsync(member, damage, cancel), cancel);
             return TimeSpan.Zero;
         }
         if (!isVoting)
@@ -149,9 +154,30 @@ public sealed class EtcdKeeper
         if (Permits is RelayedPermits)
             await RelayedConsent.CopyAsync(own, _paths, cancel);
         _subject = "etcd is not defragmented yet";
-        await Defragmentation.RunAsync(own, status!, manifest, cancel);
+        await ReportedAsync(RemediationKind.EtcdDefragmentation, () => Defragmentation.RunAsync(own, status!, manifest, cancel), cancel);
         return Idle;
     }
+
+    /// <summary>Tells the cluster for as long as a job is put off. A host of an external etcd has no API, and only logs it.</summary>
+    private async Task ReportedAsync(RemediationKind kind, Func<Task> job, CancellationToken cancel)
+    {
+        try
+        {
+            await job();
+        }
+        catch (Exception refused) when (Permits is ApiPermits && refused is ClusterException or JobDeferredException)
+        {
+            var remedy = (refused as JobDeferredException)?.Remedy ?? (refused as ClusterException)?.Hint ?? "ballast etcd health";
+            // Members wait for each other, and for whoever is changing a host.
+            await Reports.ReportAsync(kind.Name, new(refused.Message, remedy) { IsRoutine = true }, cancel);
+            _deferred.Add(kind);
+            throw;
+        }
+        if (_deferred.Remove(kind))
+            await Reports.ClearAsync(kind.Name, cancel);
+    }
+
+    private ApiClient Connect() => ClientFactory.Create(_paths.Kubeconfig("admin.conf"), ApiPermits.Component);
 
     /// <summary>Null on a host without a member. It is parsed only when it has changed.</summary>
     private MemberManifest? Manifest(RepairJournal? repair)

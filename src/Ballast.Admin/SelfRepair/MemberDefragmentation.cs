@@ -11,6 +11,8 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
 {
     private const long WorthReturning = 512L << 20;
 
+    private const string WithoutSpare = "ballast etcd health; or, if clients may wait: ballast etcd defrag";
+
     /// <summary>Free pages are used again, so a database that fills up at once gains nothing from another pause.</summary>
     private static readonly TimeSpan AtMostEvery = TimeSpan.FromHours(1);
 
@@ -77,7 +79,7 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
     private static async Task<IReadOnlyList<MemberStatus>> SpareAsync(EtcdMembership membership, CancellationToken cancel)
     {
         var members = await membership.ListAsync(cancel);
-        return Obstacle(members) is { } obstacle ? throw new ClusterException(obstacle) : members;
+        return Obstacle(members) is { } obstacle ? throw new ClusterException(obstacle) { Hint = WithoutSpare } : members;
     }
 
     private async Task DefragmentAsync(EtcdClient etcd, string id, ApiServerDrain apiServer, CancellationToken cancel)

@@ -21,6 +21,9 @@ namespace Ballast.Admin.Setup;
 /// </summary>
 public static class ClusterObjects
 {
+    /// <summary>The Lease of the host whose turn it is to run a heavy job.</summary>
+    public const string JobLease = "ballast-job";
+
     public const string ConfigurationName = "kubeadm-config";
 
     /// <summary>The ConfigMap's key with the configuration.</summary>
@@ -40,9 +43,15 @@ public static class ClusterObjects
     private static readonly JsonCodec Strict = new(new(JsonSerializerDefaults.Strict));
 
     /// <summary>Creates the shared kubelet configuration, and lets nodes and joining hosts read it.</summary>
-    public static async Task EnsureKubeletConfigurationAsync(ApiClient client, ClusterConfiguration cluster, CancellationToken cancel)
+    /// <param name="present">The configuration of this host's kubelet; null if it has none yet.</param>
+    public static async Task EnsureKubeletConfigurationAsync(
+        ApiClient client,
+        ClusterConfiguration cluster,
+        CancellationToken cancel,
+        string? present = null
+    )
     {
-        var map = SharedKubeletConfiguration.NewMap(cluster);
+        var map = SharedKubeletConfiguration.NewMap(cluster, present);
         map.Metadata.NamespaceProperty = "kube-system";
         await new ClusterAccess(client).EnsureAsync(map, cancel);
         await JoinAccess.EnsureKubeletConfigurationAsync(client, cancel);
@@ -128,13 +137,13 @@ public static class ClusterObjects
     }
 
     /// <summary>The backup controller reads etcd directly. From the API it needs its Lease, Events, and kube-system's uid.</summary>
-    public static Task EnsureBackupControllerRoleAsync(ApiClient client, CancellationToken cancel)
+    public static async Task EnsureBackupControllerRoleAsync(ApiClient client, CancellationToken cancel)
     {
         var own = Rule("coordination.k8s.io", "leases", "get", "update");
         own.ResourceNames = [BackupSettings.Component];
         var name = BackupSettings.User.CommonName;
         // RBAC cannot restrict create by resource name.
-        return new ClusterAccess(client).AllowAsync(
+        await new ClusterAccess(client).AllowAsync(
             "kube-system",
             name,
             [
@@ -147,6 +156,11 @@ public static class ClusterObjects
             [ClusterAccess.User(name)],
             cancel
         );
+        // A role of its own, because one that exists is never changed.
+        var turn = Rule("coordination.k8s.io", "leases", "get", "update");
+        var log = Rule("", "configmaps", "get", "create", "patch", "update");
+        (turn.ResourceNames, log.ResourceNames) = ([JobLease], [RemediationLog.Name]);
+        await new ClusterAccess(client).AllowAsync("kube-system", "ballast:jobs", [turn, log], [ClusterAccess.User(name)], cancel);
     }
 
     /// <summary>The components that heal the cluster keep its <see cref="RemediationLog"/>. Nodes only read whether it is paused.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
@@ -14,24 +15,29 @@ namespace Ballast.Admin.Setup;
 /// The shared kubelet configuration: the ConfigMap <c>kube-system/kubelet-config</c>, with the paths of a standalone machine. A joining
 /// host adds its own settings.
 /// </summary>
-public static class SharedKubeletConfiguration
+public static partial class SharedKubeletConfiguration
 {
     public const string MapName = "kubelet-config";
 
     private const string Key = "kubelet";
 
-    /// <summary>That of a new cluster: what <c>init</c> was given, over the defaults.</summary>
-    public static string Default(ClusterConfiguration cluster) =>
-        cluster.KubeletConfiguration is { } given
-            ? YamlWriter.Write(MergePatch.Apply(Fields(Defaults(cluster)), Fields(given)))
-            : Defaults(cluster);
+    /// <summary>Without one, a single pod can take all process ids of its host, and no component there can start a thread.</summary>
+    private const string PidsLimit = "podPidsLimit: 4096";
+
+    /// <summary>What <c>init</c> was given, over the defaults.</summary>
+    /// <param name="present">What the host or cluster has; null if it is new. Pods without a limit get none unasked.</param>
+    public static string Default(ClusterConfiguration cluster, string? present = null)
+    {
+        var defaults = Defaults(cluster) + (present is null || HasPidsLimit().IsMatch(present) ? $"{PidsLimit}\n" : "");
+        return cluster.KubeletConfiguration is { } given ? YamlWriter.Write(MergePatch.Apply(Fields(defaults), Fields(given))) : defaults;
+    }
 
     public static bool RequestsServingCertificates(ClusterConfiguration cluster) =>
         Fields(Default(cluster))["serverTLSBootstrap"]?.ToString() == "true";
 
     /// <summary>Whether a stored one says what this cluster's would. An older build has stored fewer defaults.</summary>
     internal static bool Matches(string? stored, ClusterConfiguration cluster) =>
-        JsonNode.DeepEquals(Fields(Default(cluster with { KubeletConfiguration = stored })), Fields(Default(cluster)));
+        JsonNode.DeepEquals(Fields(Default(cluster with { KubeletConfiguration = stored }, stored)), Fields(Default(cluster, stored)));
 
     private static string Defaults(ClusterConfiguration cluster) =>
         $"""
@@ -53,11 +59,11 @@ public static class SharedKubeletConfiguration
             {(cluster.HasCisProfile ? CisProfile.KubeletFields : "")}
             """;
 
-    internal static V1ConfigMap NewMap(ClusterConfiguration cluster) =>
+    internal static V1ConfigMap NewMap(ClusterConfiguration cluster, string? present) =>
         new()
         {
             Metadata = new() { Name = MapName, NamespaceProperty = "kube-system" },
-            Data = new Dictionary<string, string> { [Key] = Default(cluster) },
+            Data = new Dictionary<string, string> { [Key] = Default(cluster, present) },
         };
 
     /// <summary>Null if the cluster has none.</summary>
@@ -95,4 +101,8 @@ public static class SharedKubeletConfiguration
         file.Check(problems => new ClusterException(problems));
         return document.Value!.AsObject();
     }
+
+    /// <summary>In the text, because a host's file that does not parse is about to be replaced.</summary>
+    [GeneratedRegex("""^["']?podPidsLimit["']?: *[1-9]""", RegexOptions.Multiline)]
+    private static partial Regex HasPidsLimit();
 }

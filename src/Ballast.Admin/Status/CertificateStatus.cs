@@ -18,6 +18,9 @@ public sealed record CertificateStatus(string Host, string Name, DateTimeOffset 
     /// <summary>Its CA's key is not here, so it has to come from whoever has that.</summary>
     public bool ExternallyManaged { get; init; }
 
+    /// <summary>When it becomes valid.</summary>
+    public DateTimeOffset NotBefore { get; init; }
+
     /// <summary>The CA that signs it, or that it is, below <c>pki</c>; null if it is none of Ballast's.</summary>
     internal string? Authority =>
         HostCertificate.Authorities.Contains(Name) ? Name : HostCertificate.All.FirstOrDefault(c => c.File == Name)?.Authority;
@@ -27,13 +30,13 @@ public sealed record CertificateStatus(string Host, string Name, DateTimeOffset 
     {
         var pki = paths.Pki("");
         var certificates = Files(pki, "*.crt", SearchOption.AllDirectories)
-            .Select(file => (Path.ChangeExtension(Path.GetRelativePath(pki, file), null), EndOf(() => File.ReadAllText(file))));
+            .Select(file => (Path.ChangeExtension(Path.GetRelativePath(pki, file), null), ValidityOf(() => File.ReadAllText(file))));
         var kubeconfigs = Files(paths.Kubernetes, "*.conf", SearchOption.TopDirectoryOnly)
-            .Select(file => (Path.GetFileName(file), EndOf(() => EmbeddedCredentials.Read(file)?.Pair.CertificatePem)));
-        foreach (var (name, end) in certificates.Concat(kubeconfigs))
+            .Select(file => (Path.GetFileName(file), ValidityOf(() => EmbeddedCredentials.Read(file)?.Pair.CertificatePem)));
+        foreach (var (name, validity) in certificates.Concat(kubeconfigs))
         {
-            if (end is { } known)
-                yield return new(host, name, known);
+            if (validity is not null)
+                yield return new(host, name, validity.NotAfter) { NotBefore = validity.NotBefore };
         }
     }
 
@@ -44,18 +47,18 @@ public sealed record CertificateStatus(string Host, string Name, DateTimeOffset 
     /// An unreadable certificate has expired, as far as anyone who needs it can tell. Null if there is none: a kubeconfig may
     /// hold a token instead.
     /// </summary>
-    private static DateTimeOffset? EndOf(Func<string?> pem)
+    private static Validity? ValidityOf(Func<string?> pem)
     {
         try
         {
             if (pem() is not { } text)
                 return null;
             using var certificate = X509Certificate2.CreateFromPem(text);
-            return certificate.NotAfter.ToUniversalTime();
+            return new(certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
         }
         catch (Exception unreadable) when (unreadable is IOException or CryptographicException or PkiException)
         {
-            return DateTimeOffset.MinValue;
+            return new(DateTimeOffset.MinValue, DateTimeOffset.MinValue);
         }
     }
 }

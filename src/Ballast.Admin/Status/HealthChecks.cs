@@ -12,6 +12,7 @@ public static class HealthChecks
     public const string Endpoint = "endpoint";
     public const string LeaderElection = "leader-election";
     public const string Certificates = "certificates";
+    public const string Clocks = "clocks";
     public const string Encryption = "encryption";
     public const string Webhooks = "webhooks";
     public const string Nodes = "nodes";

@@ -26,6 +26,7 @@ internal static class LocalProblems
             let verdict = CloneCheck.VerdictOn(host.Paths)
             where verdict is not null
             select new HostProblem(host.Name, $"{host.Name} starts no pod", verdict, ResetAdvice.For(host.Paths)),
+            .. NotYetValid(hosts, flags, time.GetUtcNow()),
             .. (await peerings).SelectMany(problems => problems),
             .. (await Task.WhenAll(daemons)).OfType<HostProblem>(),
             .. Disks(hosts),
@@ -45,6 +46,25 @@ internal static class LocalProblems
             $"the certificate {certificate.Name} on {host.Name} does not name its host",
             $"it is not valid for {string.Join(", ", missing)}",
             $"ballast certs renew all --due{flags}"
+        )
+        {
+            Check = HealthChecks.Certificates,
+        };
+
+    /// <summary>One for each host, since a wrong clock strikes all its certificates.</summary>
+    private static IEnumerable<HostProblem> NotYetValid(
+        IEnumerable<(string Name, HostPaths Paths)> hosts,
+        string flags,
+        DateTimeOffset now
+    ) =>
+        from host in hosts
+        let early = CertificateStatus.Of(host.Name, host.Paths).Where(c => c.NotBefore > now).MaxBy(c => c.NotBefore)
+        where early is not null
+        select new HostProblem(
+            host.Name,
+            $"certificates on {host.Name} are not valid yet: its clock is behind, or was ahead",
+            $"{early.Name} starts at {early.NotBefore:u}, and the clock says {now:u}",
+            $"timedatectl status; ballast certs renew all --due{flags}"
         )
         {
             Check = HealthChecks.Certificates,

@@ -10,8 +10,14 @@ public sealed record RemediationStatus(RemediationPause? Pause, IReadOnlyList<st
 {
     public static RemediationStatus None { get; } = new(null, [], []);
 
+    /// <summary>Ballast's own jobs that are put off.</summary>
+    public IReadOnlyList<DeferredJob> Deferred { get; init; } = [];
+
     public static RemediationStatus Of(RemediationLog log, DateTimeOffset now) =>
-        new(log.PauseAt(now), [.. RemediationKind.All.Where(kind => log.IsExhausted(kind, now)).Select(kind => kind.Name)], log.Actions);
+        new(log.PauseAt(now), [.. RemediationKind.All.Where(kind => log.IsExhausted(kind, now)).Select(kind => kind.Name)], log.Actions)
+        {
+            Deferred = log.DeferredAt(now),
+        };
 
     /// <summary>Only the last five actions of the last day.</summary>
     public RemediationStatus Recent(DateTimeOffset now) =>

@@ -158,10 +158,12 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
         var bindings = await MissingBindings.FindAsync(api, cancel) is { } missing ? OfBindings(missing) : [];
         var requests = await PendingServingRequests.FindAsync(api, time.GetUtcNow().UtcDateTime, cancel);
         var outdated = await OutdatedServers.FindAsync(api, source.Files.First().Paths, cancel);
+        var heartbeats = await api.Resources<V1Lease>().ListCachedAsync(new("kube-node-lease"), cancel);
+        var clocks = NodeClocks.Problems(heartbeats, time.GetUtcNow().UtcDateTime);
         return (
             leases.Items,
             remediation,
-            [.. bindings, .. requests, .. outdated, .. await UnfinishedChanges.FindAsync(api, source.Flags, cancel)]
+            [.. clocks, .. bindings, .. requests, .. outdated, .. await UnfinishedChanges.FindAsync(api, source.Flags, cancel)]
         );
     }
 }

@@ -39,7 +39,7 @@ public sealed class KubeletChange(HostSpec wanted, TimeProvider time)
                     .MergePatchAsync(
                         "kube-system",
                         SharedKubeletConfiguration.MapName,
-                        SharedKubeletConfiguration.NewMap(wanted.Cluster),
+                        SharedKubeletConfiguration.NewMap(wanted.Cluster, wanted.State.KubeletConfiguration),
                         cancel
                     ),
             cancel

@@ -4,6 +4,7 @@ using Ballast.ApiServer.Authorization;
 using Ballast.ApiServer.Storage;
 using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Supervision;
+using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
 using static Ballast.ApiServer.Revocations.CertificateRecords;
 using static Ballast.ComponentBase.Revocations.RevocationApi;
@@ -114,6 +115,7 @@ internal sealed class CertificateLedger : IFeedConsumer
     private async Task KeepInEtcdAsync(CancellationToken stop)
     {
         await Synced.WaitAsync(stop);
+        var expired = new ObservedAges<string>(_time);
         await using var cleaning = _time.CreateTimer(_ => CompareAll(), null, CleanEvery, CleanEvery);
         await foreach (var _ in _news.Reader.ReadAllAsync(stop))
         {
@@ -122,7 +124,7 @@ internal sealed class CertificateLedger : IFeedConsumer
                 var comparesAll = Interlocked.Exchange(ref _comparesAll, false);
                 await StoreMissingAsync(comparesAll, stop);
                 if (comparesAll)
-                    await UnlessDoneAsync(new ExpiredCertificates(_store, Certificates).DeleteAsync(_time.GetUtcNow(), stop));
+                    await UnlessDoneAsync(new ExpiredCertificates(_store, Certificates).DeleteAsync(_time.GetUtcNow(), expired, stop));
             }
             catch (StorageException failure)
             {

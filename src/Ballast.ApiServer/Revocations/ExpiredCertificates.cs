@@ -1,5 +1,6 @@
 using Ballast.ApiServer.Storage;
 using Ballast.ComponentBase.Revocations;
+using Ballast.ComponentBase.Waiting;
 using static Ballast.ApiServer.Revocations.CertificateRecords;
 
 namespace Ballast.ApiServer.Revocations;
@@ -21,11 +22,17 @@ internal sealed class ExpiredCertificates(IObjectStore store, IReadOnlyList<Clie
         .ToLookup(link => link.parent, link => link.child);
 
     /// <summary>One through which another user got a certificate stays: a revocation of its own user has to find that.</summary>
-    public async Task DeleteAsync(DateTimeOffset now, CancellationToken cancel)
+    /// <param name="ages">For how long each has looked expired. A clock that is ahead would take the records of valid ones.</param>
+    public async Task DeleteAsync(DateTimeOffset now, ObservedAges<string> ages, CancellationToken cancel)
     {
-        var expired = known.Where(old => old.NotAfter < now - KeptAfterExpiry && _children[old.Id].All(child => child.User == old.User));
+        var expired = known.Where(old => old.NotAfter < now).ToList();
+        var ids = expired.Select(old => old.Id).ToHashSet();
+        ages.Forget(id => !ids.Contains(id));
         foreach (var old in expired.OrderBy(old => old.NotAfter))
-            await DeleteAsync(old.Id, cancel);
+        {
+            if (ages.Of(old.Id) >= KeptAfterExpiry && _children[old.Id].All(child => child.User == old.User))
+                await DeleteAsync(old.Id, cancel);
+        }
     }
 
     private async Task DeleteAsync(string id, CancellationToken cancel)

@@ -1,5 +1,7 @@
 using Ballast.Admin;
+using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
+using Ballast.Admin.Jobs;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
 using Ballast.Apply.Facts;
@@ -7,6 +9,8 @@ using Ballast.Apply.Machines;
 using Ballast.Backups;
 using Ballast.Backups.Schedules;
 using Ballast.Backups.Targets;
+using Ballast.Client;
+using Ballast.Client.Remediation;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Waiting;
 
@@ -51,15 +55,30 @@ internal sealed record AwaitBackup(TimeSpan Timeout) : Request<BackupVerdict>
         var owner = await BackupOwner.OfAsync(agent.Paths, TimeSpan.FromSeconds(10), agent.Time, cancel);
         do
         {
-            if ((await store.ListAsync(owner, cancel)).LastOrDefault(backup => backup.Proof is not null) is { } last)
+            var stored = await store.ListAsync(owner, cancel);
+            if (stored.LastOrDefault(backup => backup.Proof is not null) is { } last)
                 return last.Proven
                     ? new(last.Name, null)
                     : new(null, $"the backup {last.Name} could not be restored: {last.Proof!.Reason}");
+            if (stored.Count > 0 && await DeferredProofAsync(agent, settings, cancel) is { } deferred)
+                return new(null, null) { Warning = $"{stored[^1].Name} is not proven yet: {deferred.Reason}; try: {deferred.Remedy}" };
         } while (await poll.NextAsync(cancel));
         return new(null, $"no backup in {settings.Target} is proven yet: see ballast logs backup-controller");
+    }
+
+    private static async Task<DeferredJob?> DeferredProofAsync(HostAgent agent, BackupSettings settings, CancellationToken cancel)
+    {
+        using var api = ClientFactory.Create(agent.AdminKubeconfig, "ballast");
+        var log = await ApiFailures.TranslateAsync(() => RemediationLog.ReadAsync(api, cancel));
+        return log.DeferredAt(agent.Time.GetUtcNow())
+            .FirstOrDefault(job => job.Kind == Job.Proof && (!settings.OnEveryControlPlane || job.Host == HostIdentity.Name(agent.Paths)));
     }
 }
 
 /// <param name="Proven">The name of the newest backup with a verdict, if that is good.</param>
 /// <param name="Problem">Otherwise, what is wrong.</param>
-internal sealed record BackupVerdict(string? Proven, string? Problem);
+internal sealed record BackupVerdict(string? Proven, string? Problem)
+{
+    /// <summary>A backup is there, and its proof is put off. The cluster is as the file says, so that is no failure.</summary>
+    public string? Warning { get; init; }
+}

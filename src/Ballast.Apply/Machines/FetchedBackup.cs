@@ -58,11 +58,12 @@ internal sealed class FetchedBackup : IDisposable
         try
         {
             await fetched.OpenAsync(store, point, key, cancel);
-            fetched.Facts = fetched.Facts with
-            {
-                IsTest = from.IsTest,
-                Warnings = await ReplacedTrust.WarningAsync(store, point.Backup, cancel) is { } oldTrust ? [oldTrust] : [],
-            };
+            string?[] warnings =
+            [
+                await ReplacedTrust.WarningAsync(store, point.Backup, cancel),
+                from is { Backup: null, To: null } ? await PassedOverAsync(store, point, cancel) : null,
+            ];
+            fetched.Facts = fetched.Facts with { IsTest = from.IsTest, Warnings = [.. warnings.OfType<string>()] };
             fetched.Pki = Usable(fetched.Pki, hasEtcdHosts: file.Cluster.ExternalEtcd is not null);
             await fetched.AddRevocationsAsync(store, point, cancel);
             return fetched;
@@ -73,6 +74,13 @@ internal sealed class FetchedBackup : IDisposable
             throw;
         }
     }
+
+    /// <summary>Proofs can be put off for days, and the newest proven backup is then far from the newest.</summary>
+    private static async Task<string?> PassedOverAsync(BackupStore store, PointInTime point, CancellationToken cancel) =>
+        (await store.ListAsync(cancel)).LastOrDefault(stored => stored.Proof is null) is { Backup: var newer }
+        && newer.Revision > point.Revision
+            ? $"{newer.Name} is newer than {point}, but was never proven; to restore that one: --backup {newer.Name}"
+            : null;
 
     /// <summary>Where the file is silent, a restored cluster stays what it was, and does not get the defaults of a new one.</summary>
     public ClusterFile Complete(ClusterFile file) =>

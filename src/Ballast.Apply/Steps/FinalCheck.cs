@@ -81,6 +81,8 @@ internal sealed class FinalCheck(Inputs inputs, Fleet fleet, Plan plan, IApplyPr
         var asked = settings.OnEveryControlPlane && changed.Count > 0 ? changed : [_plane];
         var verdicts = await Task.WhenAll(asked.Select(machine => VerdictAsync(machine, isNew: changed.Count > 0, cancel)));
         _problems.AddRange(asked.Zip(verdicts).Where(v => v.Second.Problem is not null).Select(v => $"{v.First.Name}: {v.Second.Problem}"));
+        foreach (var (machine, verdict) in asked.Zip(verdicts).Where(v => v.Second.Warning is not null))
+            progress.Warn(machine.Name, verdict.Warning!);
         return new(
             settings.Schedule,
             settings.Target,

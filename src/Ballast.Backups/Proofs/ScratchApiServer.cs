@@ -156,22 +156,24 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
                 new("runtime-config", "api/all=true"),
             ])
             .Command;
-        // Use a new session, so that Ctrl-C reaches only the command, which then stops the server itself.
-        _process = new ProcessSpec("setsid", ["sh", "-c", Guarded, "sh", _folder, program, .. command])
+        var guarded = new ProcessSpec("sh", ["-c", Guarded, "sh", _folder, program, .. command])
         {
             WorkingDirectory = _folder,
             CapturesOutput = false,
-        }.Start();
-        await ReadyAsync(port, needsReady, cancel);
+        };
+        _process = ScratchProcess.Of(guarded).Start();
+        await ReadyAsync(etcd, port, needsReady, cancel);
         _client = ClientFactory.Create(Paths.Kubeconfig("admin.conf"), "ballast");
     }
 
-    private async Task ReadyAsync(int port, bool needsReady, CancellationToken cancel)
+    private async Task ReadyAsync(ScratchEtcd etcd, int port, bool needsReady, CancellationToken cancel)
     {
         using var http = Readyz.TrustingClient(Paths.Pki("ca.crt"));
         var poll = new Poll(PollEvery, StartTimeout, _time);
         for (var polls = 1; !_process!.HasExited && !poll.IsOver; polls++)
         {
+            if (etcd.HasExited)
+                throw ScratchProcess.Interrupted("the scratch etcd has ended");
             if (!needsReady && ListeningPort.Answers(IPAddress.Loopback, port))
                 return;
             if (needsReady && polls % PollsPerLook == 0 && UnreadableObject() is { } why)
@@ -181,7 +183,12 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
             await poll.NextAsync(cancel);
         }
         var tail = string.Join(' ', LastLines(3).DefaultIfEmpty("it logged nothing"));
-        throw new ClusterException($"a kube-apiserver does not become ready with the restored data: {tail}");
+        throw ScratchProcess.Failure(
+            "kube-apiserver",
+            _process.HasExited ? _process.ExitCode : null,
+            string.Join(' ', LastLines(100)),
+            $"a kube-apiserver does not become ready with the restored data: {tail}"
+        );
     }
 
     /// <summary>The server retries such an object forever. Only recent lines count, because a KMS plugin may have recovered.</summary>

@@ -5,6 +5,7 @@ using Ballast.Admin;
 using Ballast.Admin.Manifests;
 using Ballast.ComponentBase.Linux;
 using Ballast.Etcd;
+using k8s.Autorest;
 
 namespace Ballast.Backups.Proofs;
 
@@ -52,7 +53,7 @@ public sealed class SnapshotProof(
     /// <inheritdoc cref="SnapshotInput.KeyFile"/>
     public string? KeyFile { get; init; }
 
-    /// <exception cref="ClusterException">Verification cannot run on this machine, or with these keys.</exception>
+    /// <exception cref="ClusterException">It cannot run on this machine or with these keys, or a scratch server was killed.</exception>
     public async Task<Verdict> RunAsync(string file, CancellationToken cancel)
     {
         if (!File.Exists(file))
@@ -87,14 +88,19 @@ public sealed class SnapshotProof(
                 Hint = "give --encryption-provider-config the keys of the cluster that took it; a backup has them in its PKI",
             };
         }
-        catch (ClusterException failed)
+        catch (ClusterException failed) when (!ScratchProcess.IsInterrupted(failed))
         {
             return new(false, failed.Message);
         }
-        catch (Exception failed) when (failed is EtcdException or HttpRequestException)
+        catch (EtcdException refused) when (refused.Error is not (EtcdError.Unavailable or EtcdError.Unknown))
         {
+            return new(false, $"the restored etcd refuses: {refused.Message}");
+        }
+        catch (Exception silent) when (silent is EtcdException or HttpRequestException or HttpIOException or HttpOperationException)
+        {
+            // Both have read all the data when they started.
             cancel.ThrowIfCancellationRequested();
-            return new(false, $"the restored servers do not answer: {failed.Message}");
+            throw ScratchProcess.Interrupted($"the scratch servers do not answer any more: {silent.Message}");
         }
     }
 
@@ -155,7 +161,7 @@ public sealed class SnapshotProof(
                         token
                     );
                 }
-                catch (ClusterException notReady) when (KeysMayBeWrong && keys.Count > 0)
+                catch (ClusterException notReady) when (KeysMayBeWrong && keys.Count > 0 && !ScratchProcess.IsInterrupted(notReady))
                 {
                     // A key of the right name can still be another one.
                     throw new UndecidedException(notReady.Message);
@@ -204,7 +210,10 @@ public sealed class SnapshotProof(
             : $"the restored store has {count} keys at revision {contents.Revision}, but the snapshot holds {contents.Count}";
     }
 
-    /// <summary>A new server replaces old bindings and finishes deletions. What it has written is no fault of the snapshot.</summary>
+    /// <summary>
+    /// A new server replaces old bindings and finishes deletions. What it has written is no fault of the snapshot. Asking etcd also shows
+    /// that the difference does not come from its death.
+    /// </summary>
     internal static async Task<string?> ObjectDifferenceAsync(
         ObjectComparison comparison,
         EtcdClient etcd,

@@ -1,4 +1,5 @@
 using Ballast.Admin;
+using Ballast.Admin.Jobs;
 using Ballast.Admin.Manifests;
 using Ballast.Backups.ChangeLogs.Recording;
 using Ballast.ComponentBase.Waiting;
@@ -10,7 +11,7 @@ namespace Ballast.Backups.Schedules;
 /// <remarks>
 /// A backup is named after its due time, so any later leader can see in the target whether it was taken. Each is taken once, even across
 /// crashes. Of several missed runs, only the last is made up. Every step checks the current state first; failed steps are retried with
-/// backoff until the next backup is due.
+/// backoff until the next backup is due. A proof that is put off holds up neither the next backup nor the pruning.
 /// </remarks>
 internal sealed class BackupController(
     BackupSchedule schedule,
@@ -38,9 +39,14 @@ internal sealed class BackupController(
     /// <summary>A fault that keeps asking for a backup must not get one every time.</summary>
     private static readonly TimeSpan BetweenUnscheduled = TimeSpan.FromMinutes(10);
 
+    private readonly ObservedAges<string> _newestFile = new(time);
+
     private BackupOwner _owner = BackupOwner.Unknown;
     private IReadOnlyList<StoredBackup> _stored = [];
     private long? _lastUnscheduled;
+
+    /// <summary>A proof was put off, and is tried again at every glance.</summary>
+    private bool _owesProofs;
 
     /// <summary>Until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => RunAsync(_ => null, cancel);
@@ -53,7 +59,7 @@ internal sealed class BackupController(
         while (true)
         {
             var now = time.GetUtcNow();
-            if (schedule.LastDue(now) is { } due && Backup.NameAt(due) is var name && name != done)
+            if (schedule.LastDue(now) is { } due && Backup.NameAt(due) is var name && (name != done || _owesProofs))
             {
                 if (await TryRoundAsync(due, isExtra: false, cancel))
                     (done, retry) = (name, TimeSpan.Zero);
@@ -83,6 +89,11 @@ internal sealed class BackupController(
             await RoundAsync(due, isExtra, cancel);
             return true;
         }
+        catch (JobDeferredException deferred)
+        {
+            reports.Deferred(_owner.NameAt(due), deferred);
+            return false;
+        }
         catch (Exception failed) when (failed is ClusterException or EtcdException or IOException or UnauthorizedAccessException)
         {
             cancel.ThrowIfCancellationRequested();
@@ -96,23 +107,69 @@ internal sealed class BackupController(
         try
         {
             _owner = await work.OwnerAsync(cancel);
-            await TryDeletingAsync(() => store.RemoveUnfinishedAsync(cancel));
+            await TryDeletingAsync(() => RemoveUnfinishedAsync(cancel));
             if ((isExtra || !await IsOvertakenAsync(due, cancel)) && await NameToTakeAsync(due, cancel) is { } name)
                 await TakeAsync(name, isExtra, cancel);
-            // Check all unproven backups: a leader may have died before it had proven its own.
-            foreach (var unproven in (await store.ListAsync(_owner, cancel)).Where(b => b.Proof is null && HasKeyOf(b.Backup)))
-                reports.Proven(unproven.Backup, await work.ProveAsync(unproven.Backup, cancel));
-            await TryDeletingAsync(async () =>
-            {
-                if (await store.PruneAsync(keep, _owner, cancel) is { Count: > 0 } removed)
-                    reports.Pruned(removed);
-            });
+            await ProveAsync(cancel);
+            await TryDeletingAsync(() => PruneAsync(cancel));
+        }
+        catch (JobDeferredException)
+        {
+            // The disk is full. That may be for backups that a pause has kept, or after `keep` was lowered.
+            await TryDeletingAsync(() => PruneAsync(cancel, heedsPause: false));
+            throw;
         }
         finally
         {
             // After a failure too, or a new leader would report that no backup was ever proven.
             reports.Stored(_stored = await store.ListAsync(_owner, cancel));
         }
+    }
+
+    /// <summary>
+    /// All that are unproven, because a leader may have died before it had proven its own. The newest goes first, and the others give way
+    /// when the next backup is due.
+    /// </summary>
+    private async Task ProveAsync(CancellationToken cancel)
+    {
+        var (due, owed) = (schedule.LastDue(time.GetUtcNow()), _owesProofs);
+        var unproven = (await store.ListAsync(_owner, cancel)).Where(b => b.Proof is null && HasKeyOf(b.Backup)).Reverse().ToList();
+        _owesProofs = false;
+        if (owed && unproven.Count == 0)
+            await work.AllProvenAsync(cancel);
+        foreach (var backup in unproven.Select(stored => stored.Backup).TakeWhile(_ => schedule.LastDue(time.GetUtcNow()) == due))
+        {
+            try
+            {
+                reports.Proven(backup, await work.ProveAsync(backup, cancel));
+            }
+            catch (JobDeferredException deferred)
+            {
+                reports.Deferred(backup.Name, deferred);
+                _owesProofs = true;
+                return;
+            }
+        }
+    }
+
+    /// <summary>Whoever pauses may be about to need an old backup. But a pause that is forgotten must not fill the disk.</summary>
+    private async Task PruneAsync(CancellationToken cancel, bool heedsPause = true)
+    {
+        var kept = heedsPause && await work.IsPausedAsync(cancel) ? int.CreateSaturating(2L * keep) : keep;
+        if (await store.PruneAsync(kept, _owner, cancel) is { Count: > 0 } removed)
+            reports.Pruned(removed);
+    }
+
+    /// <summary>
+    /// With a clock that is ahead, the files that somebody is writing look old. So the time is taken to be no later than that of the
+    /// target's newest backup file, plus the time for which that has been there.
+    /// </summary>
+    private async Task RemoveUnfinishedAsync(CancellationToken cancel)
+    {
+        if ((await store.Target.ListAsync(cancel, new(Backup.FilePrefix))).MaxBy(file => file.Written) is not { } newest)
+            return;
+        _newestFile.Forget(name => name != newest.Name);
+        await store.RemoveUnfinishedAsync(cancel, noLaterThan: newest.Written + _newestFile.Of(newest.Name));
     }
 
     /// <summary>A target that refuses deletions still gets its backups.</summary>

@@ -3,6 +3,7 @@ using System.Net;
 using Ballast.Admin;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Jobs;
 using Ballast.Admin.Manifests;
 using Ballast.Backups.ChangeLogs.Recording;
 using Ballast.Backups.Proofs;
@@ -73,7 +74,17 @@ public static class BackupControllerCommand
             {
                 EncryptionConfig = () => ClusterEtcd.EncryptionConfigOf(host),
             };
-            var work = new BackupWork(store, etcd, client, host, flags.Key.Value, proof, context.Time) { Prefix = flags.EtcdPrefix.Value };
+            var gate = new JobGate(
+                () => ClientFactory.Create(flags.Kubeconfig.Value, Component),
+                HostIdentity.Name(host) ?? Environment.MachineName,
+                context.Time,
+                logger
+            );
+            var work = new BackupWork(store, etcd, client, host, flags.Key.Value, proof, gate, context.Time)
+            {
+                Prefix = flags.EtcdPrefix.Value,
+                TargetFolder = Path.IsPathRooted(flags.Target.Value) ? flags.Target.Value : null,
+            };
             var server = Server(flags, process.Health, context);
             await using var unelected = new Supervisor(logger, cancel);
             _ = unelected.Start("spool", stop => Task.Run(() => spool.RunAsync(stop), stop).WaitAsync(stop));

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ballast.Admin.Jobs;
 using Ballast.Client.Events;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
@@ -42,6 +43,8 @@ internal sealed class BackupReports(IEventRecorder events, V1ObjectReference abo
     );
     private static readonly Gauge Count = Metrics.CreateGauge("ballast_backups", "How many backups there are.");
 
+    private (string Name, string Remedy) _lastDeferral;
+
     public void Taken(Backup backup, TimeSpan took)
     {
         Attempts.WithLabels("taken").Inc();
@@ -74,6 +77,13 @@ internal sealed class BackupReports(IEventRecorder events, V1ObjectReference abo
     {
         Attempts.WithLabels("failed").Inc();
         Emit(EventType.Warning, "BackupFailed", $"{name}: {reason}");
+    }
+
+    public void Deferred(string name, JobDeferredException why)
+    {
+        if (!why.IsRoutine && _lastDeferral != (name, why.Remedy))
+            Emit(EventType.Warning, "JobDeferred", $"{name}: {why.Message}; try: {why.Remedy}");
+        _lastDeferral = (name, why.Remedy);
     }
 
     public void Stored(IReadOnlyList<StoredBackup> backups)

@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Ballast.Admin;
+using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Jobs;
 using Ballast.Backups.Proofs;
 using Ballast.Client;
 using Ballast.Etcd;
@@ -16,11 +18,15 @@ internal sealed class BackupWork(
     HostPaths host,
     string keyFile,
     SnapshotProof proof,
+    JobGate gate,
     TimeProvider time
 ) : IBackupWork
 {
     /// <summary>Where the API servers keep their objects.</summary>
     public required string Prefix { get; init; }
+
+    /// <summary>Null for a bucket.</summary>
+    public required string? TargetFolder { get; init; }
 
     public async Task<BackupOwner> OwnerAsync(CancellationToken cancel)
     {
@@ -31,14 +37,45 @@ internal sealed class BackupWork(
             ApiFailures.TranslateAsync(() => api.Resources<V1Namespace>().FindDocumentAsync(null, "kube-system", cancel));
     }
 
-    public Task<Backup> TakeAsync(string name, BackupOwner owner, bool isExtra, CancellationToken cancel) =>
-        new BackupTaking(store, etcd, host, BackupKey.Read(keyFile), host.BackupScratch, time)
+    public async Task<Backup> TakeAsync(string name, BackupOwner owner, bool isExtra, CancellationToken cancel)
+    {
+        var taking = new BackupTaking(store, etcd, host, BackupKey.Read(keyFile), host.BackupScratch, time)
         {
             Owner = owner,
             IsExtra = isExtra,
-        }.RunAsync(name, cancel);
+        };
+        return await gate.RunAsync((await JobsAsync(cancel)).Snapshot, token => taking.RunAsync(name, token), cancel);
+    }
 
-    // A backup from before a key change needs the old key, so only that key's holder can check that it decrypts.
-    public Task<Verdict> ProveAsync(Backup backup, CancellationToken cancel) =>
-        new BackupProving(store, proof, null, host.BackupScratch, time).RunAsync(backup, cancel);
+    public async Task<Verdict> ProveAsync(Backup backup, CancellationToken cancel)
+    {
+        var job = (await JobsAsync(cancel)).Proof with { Quorum = File.Exists(host.Manifest("etcd")) ? QuorumAsync : null };
+        return await gate.RunAsync(job, token => RestoreAsync(backup, token), cancel);
+    }
+
+    public Task AllProvenAsync(CancellationToken cancel) => gate.ForgetAsync(Job.Proof, cancel);
+
+    public Task<bool> IsPausedAsync(CancellationToken cancel) => gate.IsPausedAsync(cancel);
+
+    private async Task<Verdict> RestoreAsync(Backup backup, CancellationToken cancel)
+    {
+        try
+        {
+            // A backup from before a key change needs the old key, so only that key's holder can check that it decrypts.
+            return await new BackupProving(store, proof, null, host.BackupScratch, time).RunAsync(backup, cancel);
+        }
+        catch (ClusterException killed) when (ScratchProcess.IsInterrupted(killed))
+        {
+            throw new JobDeferredException(killed.Message, "look for what this host is short of: dmesg");
+        }
+    }
+
+    private async Task<BackupJobs> JobsAsync(CancellationToken cancel)
+    {
+        var members = await new EtcdMembership(etcd, time).ListAsync(cancel);
+        return new(members.Max(member => member.DatabaseBytes), members.Max(member => member.InUseBytes), host.BackupScratch, TargetFolder);
+    }
+
+    private async Task<QuorumSize> QuorumAsync(CancellationToken cancel) =>
+        EtcdMembership.SizeOf(await new EtcdMembership(etcd, time).ListAsync(cancel));
 }

@@ -1,9 +1,11 @@
 using Ballast.Admin;
+using Ballast.Admin.Jobs;
 
 namespace Ballast.Backups.Schedules;
 
 /// <summary>The two long steps of a scheduled backup. When cancelled, each stops immediately and leaves no visible result.</summary>
 /// <exception cref="ClusterException">It could not be done now; it may be retried.</exception>
+/// <exception cref="JobDeferredException">The <see cref="JobGate"/> puts it off.</exception>
 internal interface IBackupWork
 {
     Task<BackupOwner> OwnerAsync(CancellationToken cancel);
@@ -12,6 +14,11 @@ internal interface IBackupWork
 
     /// <summary>Restores it and records the verdict.</summary>
     Task<Verdict> ProveAsync(Backup backup, CancellationToken cancel);
+
+    /// <summary>Says that no proof is put off any more, as when somebody else has proven the backups.</summary>
+    Task AllProvenAsync(CancellationToken cancel);
+
+    Task<bool> IsPausedAsync(CancellationToken cancel);
 }
 
 /// <summary>Receives backup results. Never fails and never blocks.</summary>
@@ -24,6 +31,9 @@ internal interface IBackupReports
     void Pruned(IReadOnlyList<StoredBackup> removed);
 
     void Failed(string name, string reason);
+
+    /// <summary>Called at every attempt.</summary>
+    void Deferred(string name, JobDeferredException why);
 
     void Warn(string reason, string message);
 

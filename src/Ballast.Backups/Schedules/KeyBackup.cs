@@ -46,7 +46,7 @@ public sealed class KeyBackup(ISteps steps, TimeProvider time)
         } while (await poll.NextAsync(cancel));
         throw new ClusterException($"the rotation waits: no backup in {store.Description} got the new key {poll.Within}: {why}")
         {
-            Hint = "see the log of the backup-controller, then run the same command again",
+            Hint = "see whether its proof is put off (ballast remediation list), then run the same command again",
         };
     }
 

@@ -19,6 +19,9 @@ public sealed class ScheduledBackups(IHostSet hostSet, TimeProvider time)
 {
     private HostBackups First => new(hostSet.First);
 
+    /// <summary>A target of each control plane's own, where they share a machine and so cannot have the same path.</summary>
+    public Func<Host, string>? TargetOf { get; init; }
+
     /// <summary>The operator's key, if one was given before.</summary>
     public string? KeyFile => First.KeyFile;
 
@@ -57,9 +60,11 @@ public sealed class ScheduledBackups(IHostSet hostSet, TimeProvider time)
             return
             [
                 .. ControlPlanes
-                    .Where(host => new HostBackups(host.Paths).Apply(settings, new(cluster, host, time), members, key, credentials))
+                    .Where(host => new HostBackups(host.Paths).Apply(On(host), new(cluster, host, time), members, key, credentials))
                     .Select(host => host.Name),
             ];
+
+            BackupSettings On(Host host) => settings with { Target = TargetOf?.Invoke(host) ?? settings.Target };
         });
 
     /// <summary>Removes the schedule. Existing backups are kept.</summary>

@@ -9,6 +9,7 @@ namespace Ballast.Client.Certificates;
 /// Long before a certificate expires, at a moment between 70 % and 90 % of its lifetime that differs for every host, its owner asks for
 /// the next one with a CertificateSigningRequest. The key is new and never leaves the host. Failures are retried with backoff.
 /// </summary>
+/// <remarks>One that is not valid yet is due at once, and its predecessor is used meanwhile: see <see cref="LastRotation"/>.</remarks>
 public abstract class CertificateRotation(Signer signer, ApiClient api, TimeProvider time, Random random, ILogger logger)
 {
     /// <summary>Somebody else may replace it, or the clock may jump. A rotation of the CAs waits this long for files to be read.</summary>
@@ -29,8 +30,11 @@ public abstract class CertificateRotation(Signer signer, ApiClient api, TimeProv
                 using var current = Current();
                 if (current is null && !IsNeeded)
                     return;
-                var left = current is null ? TimeSpan.Zero : Deadline(current) - time.GetUtcNow();
-                if (left <= TimeSpan.Zero)
+                using var last = current is null ? null : FindLastRotation(current);
+                var left = current is null ? TimeSpan.Zero : TimeLeft(current, last);
+                if (last?.Instead(current!, time.GetUtcNow()) is { } other)
+                    ChangeTo(other);
+                else if (left <= TimeSpan.Zero)
                     await RotateAsync(current, cancel);
                 else if (left < wait)
                     wait = left + TimeSpan.FromMilliseconds(1); // Timers round down.
@@ -49,7 +53,10 @@ public abstract class CertificateRotation(Signer signer, ApiClient api, TimeProv
     /// <summary>Whether to ask for a first one if there is none.</summary>
     protected abstract bool IsNeeded { get; }
 
-    /// <summary>Null if there is none that will do. The caller disposes of it.</summary>
+    /// <summary>Where the <see cref="LastRotation"/> is kept.</summary>
+    protected abstract string LastRotationFile { get; }
+
+    /// <summary>With its key. Null if there is none that will do. The caller disposes of it.</summary>
     protected abstract X509Certificate2? Current();
 
     protected virtual CertificateRequest Request(X509Certificate2? current, ECDsa key) =>
@@ -58,6 +65,37 @@ public abstract class CertificateRotation(Signer signer, ApiClient api, TimeProv
     protected virtual void OnFailure() { }
 
     protected abstract void Save(string certificatePem, string keyPem);
+
+    private LastRotation? FindLastRotation(X509Certificate2 current)
+    {
+        try
+        {
+            return LastRotation.Find(LastRotationFile, current);
+        }
+        catch (CryptographicException damaged)
+        {
+            logger.LogWarning("Deleting {File}, which is damaged: {Error}", LastRotationFile, damaged.Message);
+            File.Delete(LastRotationFile);
+            return null;
+        }
+    }
+
+    private TimeSpan TimeLeft(X509Certificate2 current, LastRotation? last)
+    {
+        var now = time.GetUtcNow();
+        if (now < current.NotBefore)
+            return TimeSpan.Zero;
+        // If it is our clock that is behind, each further one would start later still.
+        if (last is not null && now < last.SuccessorStart && last.SuccessorStart < now + (current.NotAfter - now) / 2)
+            return last.SuccessorStart - now;
+        return Deadline(current) - now;
+    }
+
+    private void ChangeTo(CertificatePair other)
+    {
+        Save(other.CertificatePem, other.KeyPem);
+        logger.LogWarning("Changed to the other {Kind} certificate of the last rotation, which fits this host's clock", signer.Kind);
+    }
 
     /// <summary>One for each certificate.</summary>
     private DateTimeOffset Deadline(X509Certificate2 certificate)
@@ -80,10 +118,23 @@ public abstract class CertificateRotation(Signer signer, ApiClient api, TimeProv
     private async Task RotateAsync(X509Certificate2? current, CancellationToken cancel)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        Save(
-            await new SigningRequests(api, time, logger).IssueAsync(Request(current, key), signer, cancel),
-            key.ExportECPrivateKeyPem() + "\n"
-        );
+        var issued = await new SigningRequests(api, time, logger).IssueAsync(Request(current, key), signer, cancel);
+        var next = new CertificatePair(issued.TrimEnd() + "\n", key.ExportECPrivateKeyPem() + "\n");
+        if (current is null)
+        {
+            Save(next.CertificatePem, next.KeyPem);
+        }
+        else
+        {
+            using var rotation = new LastRotation(CertificatePair.Of(current), next);
+            rotation.Save(LastRotationFile);
+            if (rotation.Instead(current, time.GetUtcNow()) is not null)
+                Save(next.CertificatePem, next.KeyPem);
+            if (time.GetUtcNow() < rotation.SuccessorStart)
+                throw new InvalidOperationException(
+                    $"the new one is not valid before {rotation.SuccessorStart:u}: this host's clock or the signer's is wrong"
+                );
+        }
         logger.LogInformation("The {Kind} certificate has been rotated", signer.Kind);
     }
 }

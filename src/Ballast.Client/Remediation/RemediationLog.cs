@@ -49,6 +49,9 @@ public sealed record RemediationLog(
     /// <summary>The hosts that are rebooted on purpose, each with the time until which nothing is done to it.</summary>
     public IReadOnlyDictionary<string, DateTimeOffset> Rebooting { get; init; } = new Dictionary<string, DateTimeOffset>();
 
+    /// <summary>The jobs that are put off, or were when their host was last heard of.</summary>
+    public IReadOnlyList<DeferredJob> Deferred { get; init; } = [];
+
     /// <summary>A damaged history counts as empty, and a damaged pause as one without an end.</summary>
     /// <param name="map">Null if nothing has happened yet.</param>
     public static RemediationLog In(V1ConfigMap? map)
@@ -61,6 +64,7 @@ public sealed record RemediationLog(
         )
         {
             Rebooting = Parse<Dictionary<string, DateTimeOffset>>("rebooting") ?? [],
+            Deferred = [.. (Parse<DeferredJob?[]>("deferred") ?? []).OfType<DeferredJob>()],
         };
 
         T? Parse<T>(string key)
@@ -97,6 +101,8 @@ public sealed record RemediationLog(
         );
 
     public RemediationPause? PauseAt(DateTimeOffset now) => Pause?.Until <= now ? null : Pause;
+
+    public IReadOnlyList<DeferredJob> DeferredAt(DateTimeOffset now) => [.. Deferred.Where(job => job.IsCurrent(now))];
 
     public bool IsRebooting(string host, DateTimeOffset now) => Rebooting.TryGetValue(host, out var overdue) && now < overdue;
 
@@ -141,6 +147,10 @@ public sealed record RemediationLog(
             data.Remove("rebooting");
         else
             data["rebooting"] = Json.Serialize(Rebooting);
+        if (Deferred.Count == 0)
+            data.Remove("deferred");
+        else
+            data["deferred"] = Json.Serialize(Deferred);
         if (Pause is null)
             data.Remove("pause");
         else

@@ -10,6 +10,19 @@ public sealed record Cgroup(string Name, string Mount = "/sys/fs/cgroup")
 {
     public bool IsV2 => File.Exists(Path.Combine(Mount, "cgroup.controllers"));
 
+    /// <summary>Null for the root.</summary>
+    public Cgroup? Parent => Path.GetDirectoryName(Name) is { } above ? this with { Name = above } : null;
+
+    /// <summary>The group that a process's memory is charged to; null on a kernel without cgroups.</summary>
+    /// <param name="process">Its id, or <c>self</c>.</param>
+    public static Cgroup? OfMemory(string process)
+    {
+        // 4:memory:/name with v1, and 0::/name with v2. A machine may have both.
+        var lines = UnlessRemoved(() => File.ReadAllLines($"/proc/{process}/cgroup")).Select(line => line.Split(':', 3)).ToList();
+        var found = lines.Find(line => line[1].Split(',').Contains("memory")) ?? lines.Find(line => line[1].Length == 0);
+        return found is null ? null : new(found[2]);
+    }
+
     public Cgroup Child(string name) => this with { Name = Path.Combine(Name, name) };
 
     /// <summary>The folder with the files of a controller, such as <c>memory</c>.</summary>
@@ -23,6 +36,18 @@ public sealed record Cgroup(string Name, string Mount = "/sys/fs/cgroup")
                 ? Bytes("memory.current") - Bytes("memory.stat", "inactive_file ")
                 : Bytes("memory.usage_in_bytes") - Bytes("memory.stat", "total_inactive_file ")
         );
+
+    /// <summary>The bytes that are left below its limit, once the cache of files that nobody has mapped is dropped.</summary>
+    public long Spare()
+    {
+        if (!File.Exists(Path.Combine(FolderOf("memory"), IsV2 ? "memory.max" : "memory.limit_in_bytes")))
+            return long.MaxValue;
+        var limit = IsV2 ? Math.Min(Bytes("memory.max"), Bytes("memory.high")) : Bytes("memory.limit_in_bytes");
+        var (total, mapped) = IsV2 ? ("", "file_mapped ") : ("total_", "total_mapped_file ");
+        var cache = Bytes("memory.stat", $"{total}active_file ") + Bytes("memory.stat", $"{total}inactive_file ");
+        var used = Bytes(IsV2 ? "memory.current" : "memory.usage_in_bytes") - Math.Max(0, cache - Bytes("memory.stat", mapped));
+        return limit - Math.Max(0, used);
+    }
 
     /// <summary>The page cache that <c>memory.min</c> keeps the kernel from dropping, in bytes; 0 if the group does not exist.</summary>
     public long ProtectedCache()
@@ -53,6 +78,21 @@ public sealed record Cgroup(string Name, string Mount = "/sys/fs/cgroup")
         Write("memory.limit_in_bytes", $"{limits.Memory ?? -1}");
     }
 
+    /// <summary>Creates the group if need be, and limits only its memory.</summary>
+    /// <exception cref="IOException">The kernel refuses.</exception>
+    public void LimitMemory(long bytes)
+    {
+        Create(["memory"]);
+        Write(IsV2 ? "memory.max" : "memory.limit_in_bytes", $"{bytes}");
+    }
+
+    /// <summary>Charges this group for the memory that a process and its later children take from now on.</summary>
+    /// <exception cref="IOException">The kernel refuses, or the process has ended.</exception>
+    public void AddToMemory(int process) => Write("cgroup.procs", $"{process}", controller: "memory");
+
+    /// <summary>How many of its processes the kernel has killed for lack of memory.</summary>
+    public long OomKills() => Bytes(IsV2 ? "memory.events" : "memory.oom_control", "oom_kill ");
+
     /// <summary>The ids of the processes in this group and in all below it.</summary>
     public IReadOnlyList<int> Processes() =>
         [
@@ -80,9 +120,8 @@ public sealed record Cgroup(string Name, string Mount = "/sys/fs/cgroup")
 
     private void Create(string[] controllers)
     {
-        if (IsV2 && Path.GetDirectoryName(Name) is { } above)
+        if (IsV2 && Parent is { } parent)
         {
-            var parent = this with { Name = above };
             parent.Create(controllers);
             parent.Write("cgroup.subtree_control", $"+{string.Join(" +", controllers)}");
         }
@@ -90,10 +129,10 @@ public sealed record Cgroup(string Name, string Mount = "/sys/fs/cgroup")
             Directory.CreateDirectory(FolderOf(controller));
     }
 
-    private void Write(string file, FormattableString value)
+    private void Write(string file, FormattableString value, string? controller = null)
     {
         using var stream = new FileStream(
-            Path.Combine(FolderOf(file.Split('.')[0]), file),
+            Path.Combine(FolderOf(controller ?? file.Split('.')[0]), file),
             FileMode.OpenOrCreate,
             FileAccess.Write,
             FileShare.ReadWrite,

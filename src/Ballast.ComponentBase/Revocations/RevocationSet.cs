@@ -24,7 +24,10 @@ public sealed record RevocationSet
     public bool Contains(string id) => Ids.Contains(id);
 
     public bool Covers(ClientCertificate certificate) =>
-        Ids.Contains(certificate.Id) || (ValidBefore.TryGetValue(certificate.User, out var limit) && certificate.NotBefore < limit);
+        Ids.Contains(certificate.Id) || certificate.NotBefore < ValidBeforeOf(certificate.User);
+
+    /// <summary>The user's certificates that start earlier are revoked.</summary>
+    public DateTimeOffset ValidBeforeOf(string user) => ValidBefore.GetValueOrDefault(user, DateTimeOffset.MinValue);
 
     /// <returns>This one, if none of them is new.</returns>
     public RevocationSet With(IEnumerable<Revocation> entries) => entries.Aggregate(this, (set, entry) => set.With(entry));

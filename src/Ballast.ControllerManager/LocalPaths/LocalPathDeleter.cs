@@ -4,6 +4,7 @@ using Ballast.Client.Events;
 using Ballast.Client.Informers;
 using Ballast.Client.Volumes;
 using Ballast.ComponentBase.Flags;
+using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
 using k8s.Models;
 
@@ -23,6 +24,9 @@ internal sealed class LocalPathDeleter(ControllerContext context)
 
     private readonly Store<V1Node> _nodes = context.Informers.For<V1Node>().Store;
 
+    /// <summary>A wall clock that jumps ahead would delete the data of a claim that was deleted a minute ago.</summary>
+    private readonly ObservedAges<(string Uid, DateTime? Since)> _released = new(context.Time);
+
     private protected override bool Concerns(V1PersistentVolume? old, V1PersistentVolume now) => now.HasFinalizer(Finalizer);
 
     private protected override async Task SyncAsync(V1PersistentVolume volume, CancellationToken cancel)
@@ -32,6 +36,8 @@ internal sealed class LocalPathDeleter(ControllerContext context)
         var isDeleted = volume.DeletionTimestamp() is not null;
         var isUnwanted =
             volume is { Status.Phase: "Released", Spec: { PersistentVolumeReclaimPolicy: "Delete", ClaimRef.Uid.Length: > 0 } };
+        if (!isUnwanted || isDeleted)
+            _released.Forget(release => release.Uid == volume.Uid());
         if (isUnwanted && !isDeleted && IsKept(volume))
             Queue.AddAfter(ObjectKey.Of(volume), Glance);
         else if (isUnwanted && !isDeleted)
@@ -62,7 +68,7 @@ internal sealed class LocalPathDeleter(ControllerContext context)
         if (isShort || volume.GetAnnotation(LocalPath.KeepDeletedAnnotation) is not { } text)
             return false;
         if (GoDuration.TryParse(text, out var kept))
-            return !(Context.Time.GetUtcNow().UtcDateTime - volume.Status.LastPhaseTransitionTime >= kept);
+            return _released.Of((volume.Uid(), volume.Status.LastPhaseTransitionTime)) < kept;
         Context.Events.Event(
             volume,
             EventType.Warning,

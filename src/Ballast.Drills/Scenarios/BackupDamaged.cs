@@ -66,9 +66,15 @@ internal sealed class BackupDamaged()
         return store;
     }
 
-    internal static async Task ScheduleAsync(Stage stage, string folder, ChangeLogSettings? changeLog = null)
+    /// <param name="targetOf">Gives each control plane a folder of its own, below <paramref name="folder"/>.</param>
+    internal static async Task ScheduleAsync(
+        Stage stage,
+        string folder,
+        ChangeLogSettings? changeLog = null,
+        Func<Host, string>? targetOf = null
+    )
     {
-        var backups = new ScheduledBackups(stage.Up, stage.Target.Time);
+        var backups = new ScheduledBackups(stage.Up, stage.Target.Time) { TargetOf = targetOf };
         Stage.Require(await backups.FindAsync(stage.Cancel) is null, "backups are scheduled, and a drill never damages real ones");
         if (Directory.Exists(folder))
             Directory.Delete(folder, recursive: true);
@@ -88,7 +94,10 @@ internal sealed class BackupDamaged()
         stage.Print($"schedule backups to {folder}");
         var key = Path.Combine(folder, "key");
         AtomicFile.Write(key, Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)), AtomicFile.Secret);
-        await backups.ApplyAsync(new(Yearly, Keep: 1, folder) { ChangeLog = changeLog }, key, s3Credentials: null, stage.Cancel);
+        foreach (var host in targetOf is null ? [] : stage.Up.Hosts.Where(h => h.IsControlPlane))
+            AtomicFile.Folder(targetOf!(host.Host));
+        var settings = new BackupSettings(Yearly, Keep: 1, folder) { ChangeLog = changeLog, OnEveryControlPlane = targetOf is not null };
+        await backups.ApplyAsync(settings, key, s3Credentials: null, stage.Cancel);
     }
 
     /// <summary>A new leader begins by taking the backup that is missing, and by proving those without a proof.</summary>

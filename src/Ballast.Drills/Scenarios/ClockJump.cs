@@ -1,5 +1,4 @@
 using Ballast.Admin.Hosts;
-using Ballast.ComponentBase.Linux;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Recordings;
 using Ballast.Drills.Stages;
@@ -31,22 +30,17 @@ internal sealed class ClockJump()
     internal override async Task PlayAsync(Stage stage)
     {
         stage.RequireQuorum();
-        var (offset, host) = (Path.Combine(stage.Up.EtcdHosts.Folder, "drill-clock"), stage.FilesOf(stage.AnyControlPlane()));
-        await stage.InstallAsync("faketime");
-        SetClock(TimeSpan.Zero);
-        stage.Cleanups.Add($"restart {host.Name} with the real clock", async () =>
-        {
-            await RestartAsync(stage, host, []);
-            File.Delete(offset);
-        });
+        var host = stage.FilesOf(stage.AnyControlPlane());
+        var clock = new FakeClock(stage, [host]);
+        await clock.PrepareAsync();
         stage.Print($"restart {host.Name} with a clock of its own");
-        await RestartAsync(stage, host, FakeTime(offset));
+        await clock.BootAsync();
         await stage.SettleAsync();
         await HandOverAsync(stage, host);
 
         stage.Fault($"set the clock of {host.Name} ahead by {Jump.TotalMinutes} minutes");
-        stage.Repairs.Add("set the clock back", () => SetClock(TimeSpan.Zero));
-        SetClock(Jump);
+        stage.Repairs.Add("set the clock back", () => clock.Set(TimeSpan.Zero));
+        clock.Set(Jump);
         await stage.UntilAsync("its lease is renewed in the future", async cancel =>
             (await stage.Target.Api.Resources<V1Lease>().GetAsync("kube-system", Target.ControllerManager, cancel)).Spec.RenewTime
             > (stage.Target.Time.GetUtcNow() + Jump / 2).UtcDateTime
@@ -54,27 +48,6 @@ internal sealed class ClockJump()
         await stage.HoldAsync(seconds: 8);
         await stage.RepairAsync();
         await stage.PauseAsync(8);
-
-        void SetClock(TimeSpan ahead) => AtomicFile.Write(offset, $"+{ahead.TotalSeconds}\n", AtomicFile.Public);
-    }
-
-    /// <summary>libfaketime shifts the wall clock of these processes alone. It does not reach etcd, because Go bypasses libc.</summary>
-    private static (string, string)[] FakeTime(string offsetFile) =>
-        [
-            ("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1"),
-            ("FAKETIME_TIMESTAMP_FILE", offsetFile),
-            ("FAKETIME_CACHE_DURATION", "1"),
-            ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
-            ("FAKETIME_FORCE_MONOTONIC_FIX", "0"),
-            ("FAKETIME_DISABLE_SHM", "1"),
-            ("NO_FAKE_STAT", "1"),
-        ];
-
-    private static async Task RestartAsync(Stage stage, Host host, (string, string)[] variables)
-    {
-        await stage.Hosts.ShutDownAsync(host.Name);
-        var kubelet = stage.Up.Hosts.Single(h => h.Host.Name == host.Name).Daemon with { Variables = variables };
-        kubelet.EnsureRunning(host.Paths);
     }
 
     /// <summary>Stops the other controller managers. The host's takes the lease before they are back.</summary>

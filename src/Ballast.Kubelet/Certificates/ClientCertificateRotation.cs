@@ -17,6 +17,8 @@ internal sealed class ClientCertificateRotation(
     /// <summary>Without one, it authenticates by other means.</summary>
     protected override bool IsNeeded => false;
 
+    protected override string LastRotationFile => store.LastRotationFile;
+
     protected override X509Certificate2? Current() => store.Current();
 
     protected override void OnFailure() => KubeletMetrics.RenewalErrors.Inc();

@@ -20,14 +20,19 @@ internal sealed class ClientCertificateStore(string kubeconfigPath, string rootF
 
     private string Link => Path.Combine(_folder, "kubelet-client-current.pem");
 
-    /// <summary>The certificate as the files hold it now, without its key; null if the kubeconfig has none.</summary>
+    public string LastRotationFile => Path.Combine(_folder, "kubelet-client-rotation.pem");
+
+    /// <summary>The certificate as the files hold it now, with its key; null if the kubeconfig has none.</summary>
     public X509Certificate2? Current()
     {
         var config = KubeconfigReader.Load(kubeconfigPath);
-        return !string.IsNullOrEmpty(config.ClientCertificateData)
-                ? X509Certificate2.CreateFromPem(Encoding.UTF8.GetString(Convert.FromBase64String(config.ClientCertificateData)))
-            : !string.IsNullOrEmpty(config.ClientCertificateFilePath)
-                ? X509Certificate2.CreateFromPem(File.ReadAllText(config.ClientCertificateFilePath))
+        return TextOf(config.ClientCertificateData, config.ClientCertificateFilePath) is { } certificate
+            ? X509Certificate2.CreateFromPem(certificate, TextOf(config.ClientCertificateKeyData, config.ClientKeyFilePath))
+            : null;
+
+        static string? TextOf(string? data, string? file) =>
+            !string.IsNullOrEmpty(data) ? Encoding.UTF8.GetString(Convert.FromBase64String(data))
+            : !string.IsNullOrEmpty(file) ? File.ReadAllText(file)
             : null;
     }
 

@@ -19,10 +19,10 @@ internal sealed class ServingCertificateRotation(
 {
     protected override bool IsNeeded => true;
 
+    protected override string LastRotationFile => store.LastRotationFile;
+
     protected override X509Certificate2? Current() =>
-        store.Load() is { } active && names().All(name => active.MatchesHostname(name))
-            ? X509CertificateLoader.LoadCertificate(active.RawData)
-            : null;
+        store.Load() is { } active && names().All(name => active.MatchesHostname(name)) ? new(active) : null;
 
     protected override CertificateRequest Request(X509Certificate2? current, ECDsa key)
     {

@@ -16,6 +16,8 @@ internal sealed class ServingCertificateStore
         Load();
     }
 
+    public string LastRotationFile => Path.Combine(Path.GetDirectoryName(_file)!, "kubelet-server-rotation.pem");
+
     /// <summary>Null until one is signed. It outlasts its file, until there is another.</summary>
     public X509Certificate2? Active { get; private set; }
 

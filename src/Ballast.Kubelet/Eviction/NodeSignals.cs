@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Nodes;
 using Ballast.Kubelet.Runtimes;
@@ -35,7 +36,10 @@ internal sealed class NodeSignals(KubeletOptions options, IRuntime runtime)
         if (signal == Threshold.Memory)
         {
             var forPods = runtime.Cgroups is { } cgroups ? _podMemory - cgroups.All.WorkingSet() : long.MaxValue;
-            return (Math.Min(Math.Max(0, Machine.Memory("MemAvailable") - ProcessScopes.ProtectedCache()), forPods), Machine.TotalMemory);
+            return (
+                Math.Min(Math.Max(0, MachineMemory.Read("MemAvailable") - ProcessScopes.ProtectedCache()), forPods),
+                Machine.TotalMemory
+            );
         }
         if ((signal is Threshold.NodeFs or Threshold.NodeInodes ? options.RootFolder : _imageFolder) is not { } folder)
             return default;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Runtime.InteropServices;
 using Ballast.ComponentBase;
+using Ballast.ComponentBase.Linux;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Nodes;
@@ -19,7 +20,7 @@ internal static class Machine
             ["ephemeral-storage"] = new($"{new DriveInfo(rootFolder).TotalSize / KiB}Ki"),
             ["hugepages-1Gi"] = new("0"),
             ["hugepages-2Mi"] = new("0"),
-            ["memory"] = new($"{Memory("MemTotal") / KiB}Ki"),
+            ["memory"] = new($"{MachineMemory.Read("MemTotal") / KiB}Ki"),
             ["pods"] = new(maxPods.ToString(CultureInfo.InvariantCulture)),
         };
         foreach (var (resource, bytes) in HugePages.OfMachine)
@@ -75,20 +76,13 @@ internal static class Machine
             OsImage = OsRelease("PRETTY_NAME") ?? "Linux",
             RunningInUserNamespace = version.DefaultGates.Contains("KubeletInUserNamespace") ? IsInUserNamespace : null,
             SystemUUID = ReadLine("/sys/class/dmi/id/product_uuid"),
-            Swap = Memory("SwapTotal") is > 0 and var swap ? new() { Capacity = swap } : null,
+            Swap = MachineMemory.Read("SwapTotal") is > 0 and var swap ? new() { Capacity = swap } : null,
         };
 
     /// <summary>In bytes.</summary>
-    public static long TotalMemory => Memory("MemTotal");
+    public static long TotalMemory => MachineMemory.Read("MemTotal");
 
     public static string HostName => Dns.GetHostName();
-
-    /// <summary>A line of <c>/proc/meminfo</c>, in bytes.</summary>
-    public static long Memory(string field)
-    {
-        var line = File.ReadLines("/proc/meminfo").First(l => l.StartsWith(field + ":", StringComparison.Ordinal));
-        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * KiB;
-    }
 
     /// <summary>Only the first user namespace maps every id to itself. A kernel without user namespaces has no map.</summary>
     private static bool IsInUserNamespace =>

@@ -21,8 +21,8 @@ internal static class MachineUsage
 
     public static MemoryStats Memory(DateTime now)
     {
-        var (total, available) = (Machine.TotalMemory, Machine.Memory("MemAvailable"));
-        return new(now, total - available, total - Machine.Memory("MemFree"), Machine.Memory("AnonPages"), available);
+        var (total, available) = (Machine.TotalMemory, MachineMemory.Read("MemAvailable"));
+        return new(now, total - available, total - MachineMemory.Read("MemFree"), MachineMemory.Read("AnonPages"), available);
     }
 
     /// <summary>The file system that <paramref name="path"/> is on.</summary>

@@ -1,4 +1,4 @@
-using Ballast.Kubelet.Nodes;
+using Ballast.ComponentBase.Linux;
 
 namespace Ballast.Kubelet.Stats;
 
@@ -7,11 +7,11 @@ internal static class SwapUsage
 {
     public static Summary AddTo(Summary summary)
     {
-        var free = Machine.Memory("SwapFree");
+        var free = MachineMemory.Read("SwapFree");
         return new(
             summary.Node with
             {
-                Swap = new(summary.Node.Memory.Time, Machine.Memory("SwapTotal") - free, free),
+                Swap = new(summary.Node.Memory.Time, MachineMemory.Read("SwapTotal") - free, free),
             },
             [.. summary.Pods.Select(pod => pod with { Containers = [.. pod.Containers.Select(c => c with { Swap = Of(c) })] })]
         );

@@ -28,7 +28,7 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
     private readonly Dictionary<string, (long Held, long Read)> _sizes = []; // By volume.
     private readonly Dictionary<string, Dictionary<string, byte[]>?> _maps = [];
     private readonly Dictionary<string, V1Secret?> _secrets = [];
-    private readonly Dictionary<string, (string Token, DateTimeOffset RenewAt, string Epoch)> _tokens = [];
+    private readonly Dictionary<string, (string Token, DateTimeOffset IssuedAt, DateTimeOffset RenewAt, string Epoch)> _tokens = [];
     private readonly Dictionary<(string Volume, int Source), PodCertificate> _certificates = [];
 
     /// <summary>Null if the pod can have no certificates.</summary>
@@ -175,12 +175,13 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
     {
         var key = string.Create(CultureInfo.InvariantCulture, $"{volume.Name}/{projection.Path}");
         var epoch = $"{pod.GetAnnotation(TokenKey.PodAnnotation)} {objects.OwnRevocations}";
-        if (_tokens.TryGetValue(key, out var known) && known.Epoch == epoch && time.GetUtcNow() < known.RenewAt)
-            return known.Token;
         var now = time.GetUtcNow();
+        // One from a clock that was ahead is not valid yet.
+        if (_tokens.TryGetValue(key, out var known) && known.Epoch == epoch && known.IssuedAt <= now && now < known.RenewAt)
+            return known.Token;
         var answer = await objects.CreateTokenAsync(pod, projection, cancel);
         var lifetime = (answer.ExpirationTimestamp ?? now.UtcDateTime) - now.UtcDateTime;
-        _tokens[key] = (answer.Token, now.AddDays(Math.Min(lifetime.TotalDays * Renewed, 1)), epoch);
+        _tokens[key] = (answer.Token, now, now.AddDays(Math.Min(lifetime.TotalDays * Renewed, 1)), epoch);
         return answer.Token;
     }
 }

@@ -343,9 +343,18 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The newest backup failed its trial restore."
+          summary: "The newest backup has failed its trial restore, or that is put off."
           runbook_url: runbooks/backups.md
           drills: backup-damaged
+
+      # Well before BallastBackupTooOld, which follows if proofs stay put off.
+      - alert: BallastJobDeferred
+        expr: max by (cluster, kind, host) (ballast_job_deferred_seconds) > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.kind }} on {{ $labels.host }} has been put off for more than an hour."
+          runbook_url: runbooks/backups.md#a-job-is-put-off
 
       - alert: BallastChangeLogLagging
         expr: time() - ballast_change_log_newest_timestamp_seconds > 120

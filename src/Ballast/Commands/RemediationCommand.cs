@@ -44,11 +44,13 @@ internal static class RemediationCommand
             Console.WriteLine($"! Self-healing is {UntrustedText.Printable(pause.ToString())}; 'ballast remediation resume' ends that.");
         foreach (var kind in RemediationKind.All.Where(kind => status.RateLimited.Contains(kind.Name)))
             Console.WriteLine($"! {kind.Name} has reached its limit of {kind.Limit} in {kind.Window.TotalMinutes} minutes.");
+        foreach (var job in status.Deferred)
+            Console.WriteLine($"! {UntrustedText.Printable(job.ToString())}");
     }
 
     private static Command List()
     {
-        var command = new Command("list", "List the latest actions, and say whether self-healing is paused.").WithExamples(
+        var command = new Command("list", "List the latest actions, a pause, and the jobs that are put off.").WithExamples(
             "ballast remediation list",
             "ballast remediation list -f cluster.yaml -o json"
         );
@@ -58,7 +60,7 @@ internal static class RemediationCommand
             var status = RemediationStatus.Of(await RemediationLog.ReadAsync(api, cancel), TimeProvider.System.GetUtcNow());
             if (output.IsJson(result))
                 Output.WriteJson(status);
-            else if (status is { Actions: [], Pause: null })
+            else if (status is { Actions: [], Pause: null, Deferred: [] })
                 Console.WriteLine("Self-healing is not paused, and has done nothing yet.");
             else
                 Print(status);
@@ -67,9 +69,10 @@ internal static class RemediationCommand
 
     private static Command Pause()
     {
-        var command = new Command("pause", "Begin no more remediations. Those under way are finished.").WithExamples(
-            "ballast remediation pause --for 2h --reason 'new switches'"
-        );
+        var command = new Command(
+            "pause",
+            "Begin no more remediations or proofs of backups. Remediations under way are finished."
+        ).WithExamples("ballast remediation pause --for 2h --reason 'new switches'");
         var duration = new Option<string?>("--for")
         {
             Description = "Resume by itself after this time. Default: never.",

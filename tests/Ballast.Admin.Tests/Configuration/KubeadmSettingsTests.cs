@@ -163,6 +163,22 @@ public sealed class KubeadmSettingsTests : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData(null, null, "4096")]
+    [InlineData(null, "podPidsLimit: -1", "-1")]
+    [InlineData("maxPods: 7", null, null)]
+    [InlineData("podPidsLimit: -1", null, null)]
+    [InlineData("podPidsLimit: 4096", null, "4096")]
+    public void A_new_cluster_limits_a_pods_processes_and_an_older_one_stays_as_it_is(string? present, string? given, string? limit)
+    {
+        const string Head = "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n";
+        var cluster = new ClusterConfiguration { KubeletConfiguration = given is null ? null : Head + given };
+
+        var wanted = SharedKubeletConfiguration.Default(cluster, present is null ? null : Head + present);
+
+        Assert.Equal(limit, YamlBody.Parse(wanted).Value!["podPidsLimit"]?.ToString());
+    }
+
     [Fact]
     public void The_documents_of_kubelet_and_proxy_reach_a_host()
     {
@@ -178,7 +194,7 @@ public sealed class KubeadmSettingsTests : IDisposable
             )
             .Cluster;
         var files = new HostFiles(cluster, Host, TimeProvider.System);
-        files.KubeletConfiguration(SharedKubeletConfiguration.NewMap(cluster).Data["kubelet"]);
+        files.KubeletConfiguration(SharedKubeletConfiguration.NewMap(cluster, present: null).Data["kubelet"]);
         files.KubeProxy();
         var kubelet = YamlBody.Parse(File.ReadAllText(Host.Paths.KubeletConfig)).Value!;
         Assert.Equal("7 false 10.96.0.10", $"{kubelet["maxPods"]} {kubelet["rotateCertificates"]} {kubelet["clusterDNS"]![0]}");

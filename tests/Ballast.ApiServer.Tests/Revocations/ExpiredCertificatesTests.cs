@@ -2,6 +2,8 @@ using Ballast.ApiServer.Revocations;
 using Ballast.ApiServer.Storage;
 using Ballast.ApiServer.Tests.Storage;
 using Ballast.ComponentBase.Revocations;
+using Ballast.ComponentBase.Waiting;
+using Microsoft.Extensions.Time.Testing;
 using static Ballast.ApiServer.Revocations.CertificateRecords;
 using static Ballast.ApiServer.Tests.Storage.StorageTesting;
 
@@ -24,9 +26,15 @@ public sealed class ExpiredCertificatesTests(EmbeddedFixture etcd) : IClassFixtu
         foreach (var certificate in chain)
             await _store.CreateAsync(Known + certificate.Id, Encode(certificate.Id, certificate), null, Cancel);
 
-        await new ExpiredCertificates(_store, chain).DeleteAsync(Start.AddDays(37), Cancel);
+        var time = new FakeTimeProvider();
+        var ages = new ObservedAges<string>(time);
+        // A clock that is far ahead for a while deletes nothing.
+        await new ExpiredCertificates(_store, chain).DeleteAsync(Start.AddDays(250), ages, Cancel);
+        Assert.Equal(chain.Count, (await _store.ListAsync(new(""), Cancel)).Objects.Count);
+        time.Advance(TimeSpan.FromDays(7));
+        await new ExpiredCertificates(_store, chain).DeleteAsync(Start.AddDays(30), ages, Cancel);
         // Another server, which has seen none of that.
-        await new ExpiredCertificates(_store, chain).DeleteAsync(Start.AddDays(37), Cancel);
+        await new ExpiredCertificates(_store, chain).DeleteAsync(Start.AddDays(30), ages, Cancel);
 
         var left = (await _store.ListAsync(new(""), Cancel)).Objects.Select(Decode<ClientCertificate>).ToList();
         Assert.Equal(["admin", "day-30"], left.Select(certificate => certificate.Id));

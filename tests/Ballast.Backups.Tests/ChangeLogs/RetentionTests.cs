@@ -24,6 +24,19 @@ public sealed class RetentionTests
     public void A_later_copy_does_not_push_out_the_segments_with_the_true_times() =>
         Assert.Equal("", Removed(100, 1000, 0, Of(1, 30) with { From = Start.AddMinutes(30) }, Of(1, 10), Of(11, 20)));
 
+    [Fact]
+    public void A_clock_that_jumps_ahead_makes_the_log_no_older_than_one_step()
+    {
+        var later = Start.AddDays(250);
+        Segment[] segments = [Of(1, 10), Of(11, 20), Of(21, 30) with { Until = later }, Of(31, 40) with { Until = later.AddMinutes(5) }];
+
+        Assert.Equal(0, Expired(minutes: 26));
+        Assert.Equal(10, Expired(minutes: 24));
+
+        long Expired(int minutes) =>
+            new ChangeLogRetention(new(null!, segments), new(TimeSpan.FromMinutes(minutes), 1000), later.AddMinutes(5)).Expired;
+    }
+
     /// <summary>A revision a minute.</summary>
     private static Segment Of(int first, int last) =>
         new("c", "k", first, last, Start.AddMinutes(first), Start.AddMinutes(last)) { Bytes = 100 };

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Ballast.Admin;
+using Ballast.Admin.Jobs;
 using Ballast.Admin.Manifests;
 using Ballast.Backups.Schedules;
 using Ballast.Backups.Targets;
@@ -220,7 +221,7 @@ public sealed class BackupControllerTests : IDisposable
         _time.Advance(TimeSpan.FromHours(1));
         await using (Lead())
             await ToldAsync("stored 2");
-        Assert.Equal(["take 120000", "prove 120000", "take 130000", "prove 120000", "prove 130000"], _work.Done);
+        Assert.Equal(["take 120000", "prove 120000", "take 130000", "prove 130000", "prove 120000"], _work.Done);
     }
 
     [Fact]
@@ -283,6 +284,67 @@ public sealed class BackupControllerTests : IDisposable
 
     /// <summary>Set forward, the clock makes one due; set back again, nothing is taken twice.</summary>
     [Fact]
+    public async Task While_proofs_are_put_off_backups_are_taken_and_pruned_and_afterwards_the_newest_is_proven_first()
+    {
+        await using (Lead(keep: 2))
+        {
+            await ToldAsync("stored 1");
+            _work.DefersProofs = true;
+            await MoveAsync(TimeSpan.FromHours(4));
+            Assert.Equal(["120000 proven", "150000 unproven", "160000 unproven"], await StoredAsync());
+            Assert.DoesNotContain(_reports.Told, told => told.StartsWith("failed", StringComparison.Ordinal));
+
+            _work.DefersProofs = false;
+            await MoveAsync(TimeSpan.FromMinutes(1));
+        }
+        Assert.Equal(["prove 160000", "prove 150000"], _work.Done.TakeLast(2));
+        Assert.Equal(["150000 proven", "160000 proven"], await StoredAsync());
+    }
+
+    [Fact]
+    public async Task A_pause_keeps_twice_as_many_and_no_more()
+    {
+        _work.IsPaused = true;
+
+        await using (Lead(keep: 1))
+            await MoveAsync(TimeSpan.FromHours(3));
+
+        Assert.Equal(["140000 proven", "150000 proven"], await StoredAsync());
+    }
+
+    [Fact]
+    public async Task A_backup_from_a_clock_that_was_ahead_does_not_stay_the_newest()
+    {
+        var (store, clock) = (new BackupStore(_store.Target, _time), new WrongClock(_time) { Ahead = TimeSpan.FromDays(250) });
+        var work = new Work(store, clock) { Owner = new("cluster", DateTimeOffset.MinValue) };
+        await using (new Term(new BackupController(BackupSchedule.Parse("0 * * * *"), keep: 1, store, work, _reports, clock).RunAsync))
+        {
+            await ToldAsync("stored 1");
+            clock.Ahead = TimeSpan.Zero;
+            await MoveAsync(TimeSpan.FromHours(1));
+        }
+
+        Assert.Equal(Backup.NameAt(Noon.AddHours(1)), Assert.Single(await store.ListAsync(Cancel)).Name);
+    }
+
+    [Fact]
+    public async Task Files_without_a_manifest_go_after_an_hour_and_not_when_the_clock_jumps()
+    {
+        var unfinished = Path.Combine(_folder.Path, "snapshot-20261125T110000Z-0123abcd.db");
+        await File.WriteAllTextAsync(unfinished, "somebody is writing this", Cancel);
+        var clock = new WrongClock(_time) { Ahead = DateTimeOffset.UtcNow - _time.GetUtcNow() + TimeSpan.FromDays(250) };
+        var store = new BackupStore(_store.Target, clock);
+        await using var term = new Term(new BackupController(BackupSchedule.Parse("0 * * * *"), 1, store, _work, _reports, clock).RunAsync);
+
+        await ToldAsync("stored 1");
+        Assert.True(File.Exists(unfinished));
+
+        File.SetLastWriteTimeUtc(unfinished, DateTime.UtcNow.AddHours(-2));
+        await MoveAsync(TimeSpan.FromHours(1));
+        Assert.False(File.Exists(unfinished));
+    }
+
+    [Fact]
     public async Task A_clock_that_is_set_is_noticed()
     {
         await using (Lead())
@@ -337,6 +399,8 @@ public sealed class BackupControllerTests : IDisposable
         new(cancel =>
             new BackupController(BackupSchedule.Parse("0 * * * *"), keep, _store, _work, _reports, time ?? _time).RunAsync(cancel)
         );
+
+    private async Task<IEnumerable<string>> StoredAsync() => (await _store.ListAsync(Cancel)).Select(b => $"{Time(b.Name)} {b.Verdict}");
 
     private Task ToldAsync(string what) => Eventually.TrueAsync(() => _reports.Told.Contains(what), what);
 
@@ -420,6 +484,14 @@ public sealed class BackupControllerTests : IDisposable
 
         public BackupOwner Owner { get; set; } = BackupOwner.Unknown;
 
+        public bool DefersProofs { get; set; }
+
+        public bool IsPaused { get; set; }
+
+        public Task AllProvenAsync(CancellationToken cancel) => Task.CompletedTask;
+
+        public Task<bool> IsPausedAsync(CancellationToken cancel) => Task.FromResult(IsPaused);
+
         public Task<BackupOwner> OwnerAsync(CancellationToken cancel) => Task.FromResult(Owner);
 
         public async Task<Backup> TakeAsync(string name, BackupOwner owner, bool isExtra, CancellationToken cancel)
@@ -433,7 +505,7 @@ public sealed class BackupControllerTests : IDisposable
                 name,
                 time.GetUtcNow(),
                 "etcd-1",
-                7,
+                Done.Count,
                 5,
                 new($"{name}-00000000.db", 1, ""),
                 new($"{name}-00000000.pki", 1, "")
@@ -450,6 +522,8 @@ public sealed class BackupControllerTests : IDisposable
 
         public async Task<Verdict> ProveAsync(Backup backup, CancellationToken cancel)
         {
+            if (DefersProofs)
+                throw new JobDeferredException("memory is short", "buy some");
             Add("prove " + Time(backup.Name));
             await DieAtAsync("prove", cancel);
             await store.RecordAsync(backup.Name, new(Backup.CurrentVersion, Verdict.Proven, time.GetUtcNow(), Verdict.Reason), cancel);
@@ -488,6 +562,8 @@ public sealed class BackupControllerTests : IDisposable
             _told.Enqueue("pruned " + string.Join(' ', removed.Select(b => Time(b.Name))));
 
         public void Failed(string name, string reason) => _told.Enqueue($"failed {Time(name)} {reason}");
+
+        public void Deferred(string name, JobDeferredException why) => _told.Enqueue($"deferred {Time(name)}");
 
         public void Warn(string reason, string message) => _told.Enqueue(reason);
 

@@ -1,5 +1,6 @@
 using Ballast.Client;
 using Ballast.Client.Volumes;
+using Ballast.ComponentBase.Waiting;
 using Ballast.ControllerManager.LocalPaths;
 using k8s.Models;
 
@@ -15,7 +16,8 @@ public sealed class KeptVolumeTests
     [InlineData("a day", 25, "False", true)]
     public async Task A_released_volume_stays_for_its_time_unless_the_disk_runs_short(string kept, int hours, string pressure, bool stays)
     {
-        await using var cluster = new Cluster();
+        var time = new MovableClock();
+        await using var cluster = new Cluster(time);
         var (nodes, volumes) = (cluster.Client.Resources<V1Node>(), cluster.Client.Resources<V1PersistentVolume>());
         var node = await nodes.CreateAsync(Make.Node("node"), Cluster.Cancel);
         await nodes.UpdateStatusAsync(
@@ -36,10 +38,13 @@ public sealed class KeptVolumeTests
                 ClaimRef = new() { Uid = "gone" },
             },
         };
-        var released = new V1PersistentVolumeStatus { Phase = "Released", LastPhaseTransitionTime = DateTime.UtcNow.AddHours(-hours) };
+        // As it looks to a clock that has jumped ahead.
+        var released = new V1PersistentVolumeStatus { Phase = "Released", LastPhaseTransitionTime = DateTime.UtcNow.AddDays(-250) };
         await volumes.UpdateStatusAsync((await volumes.CreateAsync(volume, Cluster.Cancel)) with { Status = released }, Cluster.Cancel);
 
         await cluster.RunAsync(context => new LocalPathProvisioner(context));
+        await Idle.WaitAsync();
+        time.Advance(TimeSpan.FromHours(hours));
         await Idle.WaitAsync();
         await cluster.UntilAsync(async () => (await cluster.ListAsync<V1PersistentVolume>(null)).Count == (stays ? 1 : 0), "the decision");
     }

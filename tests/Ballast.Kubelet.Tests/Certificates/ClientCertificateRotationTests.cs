@@ -16,6 +16,7 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
 
     private readonly TempFolder _folder = new();
     private readonly SteppedClock _time = new(Start);
+    private readonly WrongClock _nodesClock;
     private readonly InMemoryApiServer _api = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly ApiClient _client;
@@ -25,7 +26,7 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
 
     public ClientCertificateRotationTests()
     {
-        _client = _api.CreateClient();
+        (_client, _nodesClock) = (_api.CreateClient(), new(_time));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=kubernetes", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
@@ -103,6 +104,44 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task After_all_clocks_were_ahead_it_goes_back_to_the_certificate_that_is_valid()
+    {
+        var first = Thumbprint();
+        _nodesClock.Ahead = TimeSpan.FromDays(340);
+        Run();
+        await AdvanceUntilAsync(async () => !await SignAsync(daysAhead: 340) && Thumbprint() != first, TimeSpan.FromHours(1));
+
+        _nodesClock.Ahead = TimeSpan.Zero;
+
+        await AdvanceUntilAsync(() => Task.FromResult(Thumbprint() == first), TimeSpan.FromHours(1));
+    }
+
+    [Fact]
+    public async Task One_from_a_signer_whose_clock_is_ahead_is_not_used_and_another_is_asked_for()
+    {
+        var first = Thumbprint();
+        Run();
+        await AdvanceUntilAsync(() => SignAsync(daysAhead: 250), TimeSpan.FromDays(365));
+        await AdvanceUntilAsync(async () => (await RequestsAsync()).Count == 2, TimeSpan.FromHours(1));
+        Assert.Equal(first, Thumbprint());
+
+        await AdvanceUntilAsync(async () => !await SignAsync() && Thumbprint() != first, TimeSpan.FromHours(1));
+    }
+
+    [Fact]
+    public async Task A_node_whose_clock_is_an_hour_behind_asks_once_and_changes_over_in_time()
+    {
+        var first = Thumbprint();
+        _nodesClock.Ahead = TimeSpan.FromHours(-1);
+        _time.Advance(TimeSpan.FromDays(340));
+        Run();
+
+        await AdvanceUntilAsync(async () => !await SignAsync() && Thumbprint() != first, TimeSpan.FromHours(3));
+
+        Assert.Single(await RequestsAsync());
+    }
+
+    [Fact]
     public async Task A_refused_request_is_followed_by_another()
     {
         Run();
@@ -174,11 +213,17 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
             "the certificate"
         );
 
+    private string Thumbprint()
+    {
+        using var current = _store.Current()!;
+        return current.Thumbprint;
+    }
+
     private void Run() =>
         _running = new ClientCertificateRotation(
             _client,
             _store,
-            _time,
+            _nodesClock,
             new Random(1),
             NullLogger<ClientCertificateRotation>.Instance
         ).RunAsync(_stop.Token);
@@ -188,12 +233,12 @@ public sealed class ClientCertificateRotationTests : IAsyncDisposable
             await _client.Resources<V1CertificateSigningRequest>().ListAsync(new ListScope(), TestContext.Current.CancellationToken)
         ).Items.ToList();
 
-    private async Task<bool> SignAsync(TimeSpan? lifetime = null)
+    private async Task<bool> SignAsync(TimeSpan? lifetime = null, int daysAhead = 0)
     {
         if ((await RequestsAsync()).FirstOrDefault(r => r.Status?.Certificate is null) is not { } csr)
             return false;
-        using var signed = RequestOf(csr)
-            .Create(_ca, _time.GetUtcNow().AddMinutes(-5), _time.GetUtcNow() + (lifetime ?? TimeSpan.FromDays(365)), [1, 2, 3, 4]);
+        var now = _time.GetUtcNow().AddDays(daysAhead);
+        using var signed = RequestOf(csr).Create(_ca, now.AddMinutes(-5), now + (lifetime ?? TimeSpan.FromDays(365)), [1, 2, 3, 4]);
         csr.Status = new() { Certificate = Encoding.ASCII.GetBytes(signed.ExportCertificatePem() + "\n") };
         await _client.Resources<V1CertificateSigningRequest>().UpdateAsync(csr, "status", TestContext.Current.CancellationToken);
         return true;

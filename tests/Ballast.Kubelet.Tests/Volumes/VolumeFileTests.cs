@@ -8,6 +8,7 @@ using Ballast.Kubelet.Api;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Stats;
 using Ballast.Kubelet.Volumes;
+using Ballast.Testing;
 using Ballast.Testing.Api;
 using Ballast.Testing.Commands;
 using k8s;
@@ -138,7 +139,8 @@ public sealed class VolumeFileTests : IDisposable
         };
         using var api = server.CreateClient();
         var objects = new ClusterObjects(api, time, NullLoggerFactory.Instance);
-        var content = new VolumeContent(objects, time);
+        var clock = new WrongClock(time);
+        var content = new VolumeContent(objects, clock);
         var volume = KubernetesYaml.Deserialize<V1Volume>("{name: v, projected: {sources: [{serviceAccountToken: {path: token}}]}}");
 
         Assert.Equal("token-1", await AfterAsync(0));
@@ -156,6 +158,9 @@ public sealed class VolumeFileTests : IDisposable
         Assert.Equal("token-3", await AfterAsync(1));
         objects.Follow(revoked, "own");
         Assert.Equal("token-4", await AfterAsync(1));
+
+        clock.Ahead = TimeSpan.FromDays(-250);
+        Assert.Equal("token-5", await AfterAsync(1));
 
         async Task<string> AfterAsync(int minutes)
         {

@@ -85,7 +85,7 @@ public sealed class HostRenderer(HostSpec spec)
             :
             [
                 KubeletDaemon.HasNode(kubelet)
-                    ? KubeletConfiguration(SharedKubeletConfiguration.Default(_cluster))
+                    ? KubeletConfiguration(SharedKubeletConfiguration.Default(_cluster, spec.State.KubeletConfiguration))
                     : StandaloneKubeletConfiguration(),
                 KubeletDaemon.FlagsFile(kubelet, _paths),
             ];

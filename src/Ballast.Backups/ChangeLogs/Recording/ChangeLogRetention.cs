@@ -8,16 +8,30 @@ internal sealed class ChangeLogRetention(ChangeLog log, ChangeLogSettings settin
     /// <summary>Whoever listed the target before a merge may still be reading the parts.</summary>
     private static readonly TimeSpan ReadersDone = TimeSpan.FromMinutes(15);
 
+    /// <summary>Twice the time after which segments are merged.</summary>
+    private static readonly TimeSpan LongestStep = TimeSpan.FromMinutes(10);
+
     private IEnumerable<Segment> Needed => log.Runs.SelectMany(run => run.Segments);
 
     /// <summary>The last revision that is beyond the age or size; 0 if none is.</summary>
+    /// <remarks>
+    /// The clock may have jumped ahead, on all hosts at once. So the log itself has to bear the age out: the steps from each segment to the
+    /// next are added up, and one that is longer than a recorder ever takes counts only as that long.
+    /// </remarks>
     public long Expired
     {
         get
         {
-            long bytes = 0;
-            return Needed.Reverse().FirstOrDefault(s => (bytes += s.Bytes) > settings.MaxBytes || now - s.Until > settings.MaxAge)?.Last
-                ?? 0;
+            var (bytes, recorded, next) = (0L, TimeSpan.Zero, now);
+            foreach (var segment in Needed.Reverse())
+            {
+                bytes += segment.Bytes;
+                recorded += TimeSpan.FromTicks(Math.Clamp((next - segment.Until).Ticks, 0, LongestStep.Ticks));
+                next = segment.Until;
+                if (bytes > settings.MaxBytes || (recorded > settings.MaxAge && now - segment.Until > settings.MaxAge))
+                    return segment.Last;
+            }
+            return 0;
         }
     }
 

@@ -40,13 +40,17 @@ internal sealed class Spool(string folder, IBackupTarget target, TimeProvider ti
     /// <summary>Sends what there is, until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
+        // Only once: after a jump of the clock, the file that is being written would look old.
+        var leftovers = (DateTimeOffset?)time.GetUtcNow().AddHours(-1);
         for (var retry = TimeSpan.Zero; ; )
         {
             try
             {
+                if (leftovers is { } before)
+                    await Files.RemoveUnfinishedAsync(before, cancel);
+                leftovers = null;
                 foreach (var segment in Segment.Among(await Files.ListAsync(cancel)))
                     await SendAsync(segment, cancel);
-                await Files.RemoveUnfinishedAsync(time.GetUtcNow().AddHours(-1), cancel);
                 retry = TimeSpan.Zero;
                 await _added.Reader.ReadAsync(cancel);
             }

@@ -1,3 +1,5 @@
+using Ballast.ComponentBase.Linux;
+
 namespace Ballast.Kubelet.Runtimes.Cri;
 
 /// <summary>Node-wide settings for all pods.</summary>
@@ -9,7 +11,7 @@ internal sealed record CriSettings(string NodeIP, string LogsFolder, string Secc
     /// <summary>The machine's total memory, against which pod requests are weighed.</summary>
     public long Memory { get; init; } = Nodes.Machine.TotalMemory;
 
-    public long Swap { get; init; } = Nodes.Machine.Memory("SwapTotal");
+    public long Swap { get; init; } = MachineMemory.Read("SwapTotal");
 
     /// <summary>The bytes that the machine has of each size.</summary>
     public IReadOnlyDictionary<string, long> HugePages { get; init; } = Nodes.HugePages.OfMachine;

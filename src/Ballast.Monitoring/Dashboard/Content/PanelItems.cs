@@ -186,6 +186,11 @@ internal sealed class PanelItems(ClusterView view, Runbook runbook, DateTimeOffs
             };
         foreach (var kind in status.RateLimited)
             yield return new($"remediation/{kind}", kind, Health.Warning, "", [list]) { Note = "has reached its limit" };
+        foreach (var (index, job) in status.Deferred.Index())
+            yield return new($"remediation/deferred/{index}", UntrustedText.Printable(job.Kind), Health.Warning, "", [list])
+            {
+                Note = UntrustedText.Printable($"is put off on {job.Host}: {job.Reason}"),
+            };
         foreach (var (index, action) in status.Actions.Take(3).Index())
             yield return new($"remediation/{index}", UntrustedText.Printable(action.Target), Health.Neutral, "", [list])
             {

@@ -1,3 +1,4 @@
+using Ballast.Admin.Status;
 using k8s.Models;
 
 namespace Ballast.Monitoring.Doctor.Checks;
@@ -10,7 +11,7 @@ internal sealed class ClocksCheck : ICheck
     /// <summary>A heartbeat may be under way for 10 s.</summary>
     private static readonly TimeSpan NodeTolerance = TimeSpan.FromSeconds(15);
 
-    public string Name => "clocks";
+    public string Name => HealthChecks.Clocks;
 
     public string Passed => "the clocks of API servers and nodes agree";
 

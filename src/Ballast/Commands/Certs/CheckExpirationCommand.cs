@@ -26,7 +26,7 @@ internal static class CheckExpirationCommand
                     .SelectMany(h => CertificateExpiration.Of(h.Name, h.Paths, h.Authorities, TimeProvider.System))
                     .ToList();
                 Write(result, found);
-                return Task.FromResult(0);
+                return Task.FromResult(ExitCode(found));
             }
         );
         return command.WithFile(
@@ -37,8 +37,9 @@ internal static class CheckExpirationCommand
                     TimeProvider.System,
                     cancel
                 );
-                Write(result, [.. answers.SelectMany(answer => answer.Value ?? [])]);
-                return ClusterFileSelection.LeftOut(answers.Select(answer => answer.Problem));
+                var found = answers.SelectMany(answer => answer.Value ?? []).ToList();
+                Write(result, found);
+                return Math.Max(ExitCode(found), ClusterFileSelection.LeftOut(answers.Select(answer => answer.Problem)));
             }
         );
 
@@ -49,10 +50,22 @@ internal static class CheckExpirationCommand
                 ("HOST", c => c.Host),
                 ("CERTIFICATE", c => c.Name),
                 ("EXPIRES", c => c.ExpirationDate.ToString("MMM dd, yyyy HH:mm 'UTC'", CultureInfo.InvariantCulture)),
-                ("RESIDUAL TIME", c => Residual(c.ResidualTime)),
+                ("RESIDUAL TIME", c => c.NotValidBefore is null ? Residual(c.ResidualTime) : "<not yet valid>"),
                 ("CERTIFICATE AUTHORITY", c => c.CaName),
                 ("EXTERNALLY MANAGED", c => c.ExternallyManaged ? "yes" : "no")
             );
+    }
+
+    /// <summary>As with kubeadm, an expired certificate is no error. But the date of one that is not valid yet looks fine.</summary>
+    private static int ExitCode(IReadOnlyList<CertificateExpiration> found)
+    {
+        if (found.FirstOrDefault(certificate => certificate.NotValidBefore is not null) is not { } early)
+            return 0;
+        new ConsoleSteps(TimeProvider.System).Warn(
+            $"{early.Name} on {early.Host} is not valid before {early.NotValidBefore:u}: check that host's clock, then run: "
+                + "ballast certs renew all --due"
+        );
+        return 3;
     }
 
     /// <summary>As kubectl formats ages: <c>364d</c>, <c>9y</c>.</summary>

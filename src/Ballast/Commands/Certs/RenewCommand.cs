@@ -27,7 +27,7 @@ internal static class RenewCommand
         };
         var due = new Option<bool>("--due")
         {
-            Description = "Only renew certificates that are past two thirds of their lifetime, do not name their host, or are revoked.",
+            Description = "Only renew certificates that expire soon, are not valid yet, do not name their host, or are revoked.",
         };
         command.Arguments.Add(which);
         var hosts = new CertificateHosts(command);
