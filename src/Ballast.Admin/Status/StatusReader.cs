@@ -25,6 +25,8 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
     {
         var (probes, now) = (new StatusProbes(time, cancel), time.GetUtcNow());
         var asked = probes.RunAsync("the leader leases", AskApiAsync, (null, RemediationStatus.None, []));
+        // If the API does not answer, the probe above says so.
+        var clocks = new StatusProbes(time, cancel).RunAsync("", AskClocksAsync, []);
         var local = LocalProblems.OfAsync([.. source.Files], source.Flags, time, cancel);
         var seen = await LookAsync(probes, local, cancel);
         var elsewhere = seen.Hosts.ExceptBy(source.Files.Select(host => host.Name), host => host.Name);
@@ -46,6 +48,7 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
             [
                 .. probes.Unanswered.Select(silence => new Problem(HealthChecks.Endpoint, silence) { IsUnknown = true }),
                 .. Restore(),
+                .. await clocks,
                 .. seen.Observed,
                 .. leaders.Select(leader => OfLeader(leader, leases!, now)).OfType<Problem>(),
                 .. await webhooks,
@@ -147,6 +150,13 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
             );
     }
 
+    private async Task<IEnumerable<Problem>> AskClocksAsync(CancellationToken cancel)
+    {
+        using var api = ClientFactory.Create(source.Kubeconfig, "ballast");
+        var heartbeats = await api.Resources<V1Lease>().ListCachedAsync(new("kube-node-lease"), cancel);
+        return NodeClocks.Problems(heartbeats, time.GetUtcNow().UtcDateTime);
+    }
+
     private async Task<(IList<V1Lease>? Leases, RemediationStatus Remediation, IReadOnlyList<Problem> Problems)> AskApiAsync(
         CancellationToken cancel
     )
@@ -158,12 +168,10 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
         var bindings = await MissingBindings.FindAsync(api, cancel) is { } missing ? OfBindings(missing) : [];
         var requests = await PendingServingRequests.FindAsync(api, time.GetUtcNow().UtcDateTime, cancel);
         var outdated = await OutdatedServers.FindAsync(api, source.Files.First().Paths, cancel);
-        var heartbeats = await api.Resources<V1Lease>().ListCachedAsync(new("kube-node-lease"), cancel);
-        var clocks = NodeClocks.Problems(heartbeats, time.GetUtcNow().UtcDateTime);
         return (
             leases.Items,
             remediation,
-            [.. clocks, .. bindings, .. requests, .. outdated, .. await UnfinishedChanges.FindAsync(api, source.Flags, cancel)]
+            [.. bindings, .. requests, .. outdated, .. await UnfinishedChanges.FindAsync(api, source.Flags, cancel)]
         );
     }
 }

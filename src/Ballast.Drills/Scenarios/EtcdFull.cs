@@ -37,9 +37,10 @@ internal sealed class EtcdFull()
         {
             if ((await etcd.Maintenance.AlarmsAsync(member, cancel)).Count > 0)
                 return true;
-            fillers.Add($"filler-{fillers.Count}");
+            var metadata = stage.Sandbox.Metadata($"filler-{fillers.Count}");
+            fillers.Add(metadata.Name);
             var data = new Dictionary<string, string> { ["filler"] = new(' ', Headroom / 8) };
-            await maps.CreateAsync(new() { Metadata = stage.Sandbox.Metadata(fillers[^1]), Data = data }, cancel);
+            await maps.CreateAsync(new() { Metadata = metadata, Data = data }, cancel);
             return false;
         });
         stage.Struck();
