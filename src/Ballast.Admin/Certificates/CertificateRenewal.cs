@@ -22,6 +22,9 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
     /// <summary>Until every component uses the new one.</summary>
     public static TimeSpan UntilReloaded => Rotation.HostRotation.UntilReloaded;
 
+    /// <summary>Null for a year.</summary>
+    public TimeSpan? Lifetime { get; init; }
+
     /// <summary>Renews those of <paramref name="wanted"/> that the host has and whose CA's key is here.</summary>
     /// <param name="wanted">In this order.</param>
     /// <param name="onlyDue">Only those that expire soon, are not valid yet, do not name the host, or are revoked.</param>
@@ -49,10 +52,10 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
             var isRevoked = certificate.Name != "kubelet.conf" && revocations.Covers(ClientCertificate.Of(current));
             if (onlyDue && !IsDue(current, ca) && missing.Count == 0 && !isRevoked)
                 continue;
-            if (onlyDue && time.GetUtcNow() < ca.NotBefore)
+            if (time.GetUtcNow() < ca.NotBefore)
                 throw new PkiException(
                     $"nothing is renewed, because this host's clock says {time.GetUtcNow():u}, and the CA is valid only from "
-                        + $"{ca.NotBefore.ToUniversalTime():u}; check the clock: timedatectl status"
+                        + $"{ca.NotBefore.ToUniversalTime():u}; check the clock, and if it is right, wait for that time"
                 );
             string[] names = missing.Count > 0 && HostIdentity.Name(paths) is { } host ? [host, .. missing] : [.. missing];
             certificate.Replace(paths, ca.Reissue(current, time, names, [], ValidityAfter(current, revocations, onlyDue)), time);
@@ -98,7 +101,7 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
 
     private Validity ValidityAfter(X509Certificate2 predecessor, RevocationSet revocations, bool keepsEnd)
     {
-        var (from, until) = Validity.From(time.GetUtcNow());
+        var (from, until) = Validity.From(time.GetUtcNow(), Lifetime);
         // A revocation of a user's older certificates goes by their start, and must not reach the new one.
         var earliest = new[] { predecessor.NotBefore, revocations.ValidBeforeOf(ClientCertificate.Of(predecessor).User) }.Max();
         return new(earliest < from ? earliest : from, keepsEnd && predecessor.NotAfter > until ? predecessor.NotAfter : until);

@@ -15,6 +15,9 @@ internal sealed class DeferralReports(Func<ApiClient> connect, string host, Time
 
     private readonly ObservedAges<string> _waiting = new(time);
 
+    /// <inheritdoc cref="JobGate.IsElected"/>
+    public bool IsElected { get; init; }
+
     public async Task ReportAsync(string kind, JobDeferredException deferred, CancellationToken cancel)
     {
         if (_waiting.Of(kind) < RoutineFor && deferred.IsRoutine)
@@ -23,7 +26,7 @@ internal sealed class DeferralReports(Func<ApiClient> connect, string host, Time
             kind,
             (known, now) =>
                 // The reason has figures that change all the time, and the remedy has not.
-                known is not null
+                known?.Host == host
                 && known.Remedy == deferred.Remedy
                 && now - known.Time < DeferredJob.RefreshEvery
                     ? known
@@ -68,6 +71,6 @@ internal sealed class DeferralReports(Func<ApiClient> connect, string host, Time
             return log with { Deferred = [.. log.DeferredAt(now).Where(job => !IsOurs(job)), .. wanted is null ? [] : new[] { wanted }] };
         }
 
-        bool IsOurs(DeferredJob job) => job.Kind == kind && job.Host == host;
+        bool IsOurs(DeferredJob job) => job.Kind == kind && (IsElected || job.Host == host);
     }
 }

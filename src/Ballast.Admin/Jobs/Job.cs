@@ -19,6 +19,9 @@ public sealed record Job(string Kind, TimeSpan Limit)
     /// <summary>The bytes that it writes, and where. The folder need not exist yet.</summary>
     public IReadOnlyList<(string Folder, long Bytes)> Disk { get; init; } = [];
 
+    /// <summary>The folders whose disks it must not fill. It may fill others, and then just fails.</summary>
+    public IReadOnlyList<string> Guarded { get; init; } = [];
+
     /// <summary>Asks for the state of etcd; null on a host without a member.</summary>
     public Func<CancellationToken, Task<QuorumSize>>? Quorum { get; init; }
 }

@@ -15,14 +15,17 @@ namespace Ballast.Admin.Jobs;
 /// <param name="connect">Makes a client, which is disposed of here.</param>
 public sealed class JobGate(Func<ApiClient> connect, string host, TimeProvider time, ILogger logger)
 {
-    /// <summary>Longer than it takes a turn to expire when its holder is dead.</summary>
-    internal static readonly TimeSpan TurnWait = TimeSpan.FromMinutes(2);
+    /// <summary>For a holder that is alive. It takes up to a minute more to find that one is dead.</summary>
+    private static readonly TimeSpan TurnWait = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MemoryEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ClusterEvery = TimeSpan.FromSeconds(5);
 
-    private readonly DeferralReports _reports = new(connect, host, time, logger);
+    /// <summary>Only an elected leader runs these jobs, so what its predecessor has reported is its own now.</summary>
+    public bool IsElected { get; init; }
+
+    private DeferralReports Reports => field ??= new(connect, host, time, logger) { IsElected = IsElected };
 
     internal MemoryWatch Memory { get; init; } = new(MachineMemory.Spare, time);
 
@@ -37,21 +40,21 @@ public sealed class JobGate(Func<ApiClient> connect, string host, TimeProvider t
             using var api = connect();
             DiskSpace.Require(job, FreeDisk);
             var result = await (job.IsEssential ? RunEssentialAsync(api, job, work, cancel) : RunExpendableAsync(api, job, work, cancel));
-            await _reports.ClearAsync(job.Kind, cancel);
+            await Reports.ClearAsync(job.Kind, cancel);
             return result;
         }
         catch (JobDeferredException deferred)
         {
-            await _reports.ReportAsync(job.Kind, deferred, cancel);
+            await Reports.ReportAsync(job.Kind, deferred, cancel);
             throw;
         }
     }
 
     /// <summary>Takes back the report of a job that was put off, and is due no more.</summary>
-    public Task ForgetAsync(string kind, CancellationToken cancel) => _reports.ClearAsync(kind, cancel);
+    public Task ForgetAsync(string kind, CancellationToken cancel) => Reports.ClearAsync(kind, cancel);
 
-    /// <summary>False also if the API does not answer.</summary>
-    public async Task<bool> IsPausedAsync(CancellationToken cancel)
+    /// <summary>True also if the API does not answer: an outage is when an operator pauses, and needs what a job would delete.</summary>
+    public async Task<bool> MayBePausedAsync(CancellationToken cancel)
     {
         try
         {
@@ -60,7 +63,7 @@ public sealed class JobGate(Func<ApiClient> connect, string host, TimeProvider t
         }
         catch (JobDeferredException)
         {
-            return false;
+            return true;
         }
     }
 

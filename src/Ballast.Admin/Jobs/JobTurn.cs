@@ -30,20 +30,25 @@ internal static class JobTurn
         var holder = $"{kind} of {host} ({RandomNumberGenerator.GetHexString(8, lowercase: true)})";
         var lease = new LeaseLock(api, "kube-system", ClusterObjects.JobLease, holder);
         var hasBegun = false;
+        // The lock would wait for as long as a Lease says that it lasts, and anybody may have written that.
+        using var deadline = new CancellationTokenSource(wait + 2 * ChangeLock.Duration, time);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
         try
         {
             await new ChangeLock(lease, new LoggedSteps(NullLogger.Instance), time, wait).RunAsync(
                 async (_, lost) =>
                 {
+                    deadline.CancelAfter(Timeout.InfiniteTimeSpan);
                     hasBegun = true;
                     await work(lost);
                     return true;
                 },
-                cancel
+                waiting.Token
             );
         }
-        catch (ClusterException held) when (!hasBegun && held.Code == MessageCodes.Locked)
+        catch (Exception held) when (!hasBegun && held is OperationCanceledException or ClusterException { Code: MessageCodes.Locked })
         {
+            cancel.ThrowIfCancellationRequested();
             throw new JobDeferredException("another host has its turn", $"kubectl get lease -n kube-system {ClusterObjects.JobLease}")
             {
                 IsRoutine = true,

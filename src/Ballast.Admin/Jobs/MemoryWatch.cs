@@ -39,5 +39,10 @@ internal sealed class MemoryWatch(Func<long> spare, TimeProvider time)
     }
 
     /// <summary>A job was stopped or killed. Its estimate may be too low, and it must not run into the same wall twice a minute.</summary>
-    public void NoteStop() => _tooLittle = (_spare.AtStart - _spare.Lowest + Reserve, time.GetTimestamp());
+    public void NoteStop()
+    {
+        // The kernel may have been quicker than the last check.
+        if (_spare.Lowest < 2 * Reserve)
+            _tooLittle = (_spare.AtStart - _spare.Lowest + Reserve, time.GetTimestamp());
+    }
 }

@@ -6,6 +6,8 @@ namespace Ballast.Admin.Status;
 /// <summary>Finds the nodes whose clock is far from this machine's, by the dates of their heartbeats.</summary>
 internal static class NodeClocks
 {
+    private const string Command = "timedatectl status  # on both machines";
+
     /// <summary>Less does no harm: tokens have that much leeway, and certificates more.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
 
@@ -25,6 +27,19 @@ internal static class NodeClocks
             );
     }
 
+    /// <summary>If all hosts are behind, no heartbeat looks recent, and only a response shows why.</summary>
+    /// <param name="date">The header of an API server's response.</param>
+    public static IEnumerable<Problem> OfApiServer(DateTimeOffset? date, DateTime now)
+    {
+        if ((date?.UtcDateTime - now)?.Duration() > Tolerance)
+            yield return new(
+                HealthChecks.Clocks,
+                $"the clock of the API server is {(date?.UtcDateTime > now ? "ahead of" : "behind")} this machine's",
+                $"at {now:u}, its response was dated {date:u}",
+                Command
+            );
+    }
+
     private static long? Revision(V1Lease lease) =>
         long.TryParse(lease.ResourceVersion(), CultureInfo.InvariantCulture, out var revision) ? revision : null;
 
@@ -34,7 +49,7 @@ internal static class NodeClocks
                 HealthChecks.Clocks,
                 $"the clock of {NodeProblems.Some([.. wrong.Select(lease => lease.Name())])} is {direction} this machine's",
                 $"at {now:u}, the last heartbeat of {first.Name()} was dated {first.Spec.RenewTime:u}",
-                "timedatectl status  # on both machines"
+                Command
             )
             : null;
 }

@@ -154,7 +154,10 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
     {
         using var api = ClientFactory.Create(source.Kubeconfig, "ballast");
         var heartbeats = await api.Resources<V1Lease>().ListCachedAsync(new("kube-node-lease"), cancel);
-        return NodeClocks.Problems(heartbeats, time.GetUtcNow().UtcDateTime);
+        if (NodeClocks.Problems(heartbeats, time.GetUtcNow().UtcDateTime).ToList() is [_, ..] ofNodes)
+            return ofNodes;
+        using var response = await api.GetRawAsync("/version", cancel);
+        return NodeClocks.OfApiServer(response.Headers.Date, time.GetUtcNow().UtcDateTime);
     }
 
     private async Task<(IList<V1Lease>? Leases, RemediationStatus Remediation, IReadOnlyList<Problem> Problems)> AskApiAsync(

@@ -33,6 +33,7 @@ internal sealed class BackupController(
     /// <summary>How often the wall clock is checked, since it can jump.</summary>
     private static readonly TimeSpan Glance = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LastRetry = TimeSpan.FromMinutes(5);
 
@@ -45,8 +46,8 @@ internal sealed class BackupController(
     private IReadOnlyList<StoredBackup> _stored = [];
     private long? _lastUnscheduled;
 
-    /// <summary>A proof was put off, and is tried again at every glance.</summary>
-    private bool _owesProofs;
+    /// <summary>A proof was put off, perhaps by a predecessor. It is tried again at every glance.</summary>
+    private bool _owesProofs = true;
 
     /// <summary>Until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => RunAsync(_ => null, cancel);
@@ -75,8 +76,9 @@ internal sealed class BackupController(
                 if (_stored is [.., var newest] && newest.Backup.Time >= now)
                     _lastUnscheduled = time.GetTimestamp();
             }
-            now = time.GetUtcNow();
-            await Task.Delay(Least(retry > TimeSpan.Zero ? retry : Glance, schedule.NextDue(now) - now), time, cancel);
+            // Counted from before the work, during which the next backup may have become due.
+            var untilDue = schedule.NextDue(now) - time.GetUtcNow();
+            await Task.Delay(Least(retry > TimeSpan.Zero ? retry : Glance, untilDue > Moment ? untilDue : Moment), time, cancel);
         }
     }
 
@@ -108,15 +110,16 @@ internal sealed class BackupController(
         {
             _owner = await work.OwnerAsync(cancel);
             await TryDeletingAsync(() => RemoveUnfinishedAsync(cancel));
-            if ((isExtra || !await IsOvertakenAsync(due, cancel)) && await NameToTakeAsync(due, cancel) is { } name)
+            var name = isExtra || !await IsOvertakenAsync(due, cancel) ? await NameToTakeAsync(due, cancel) : null;
+            if (name is not null)
                 await TakeAsync(name, isExtra, cancel);
-            await ProveAsync(cancel);
+            await ProveAsync(schedule.LastDue(due), name, cancel);
             await TryDeletingAsync(() => PruneAsync(cancel));
         }
         catch (JobDeferredException)
         {
-            // The disk is full. That may be for backups that a pause has kept, or after `keep` was lowered.
-            await TryDeletingAsync(() => PruneAsync(cancel, heedsPause: false));
+            // The disk is full. Lowering `keep` has to help.
+            await TryDeletingAsync(() => PruneAsync(cancel));
             throw;
         }
         finally
@@ -127,18 +130,20 @@ internal sealed class BackupController(
     }
 
     /// <summary>
-    /// All that are unproven, because a leader may have died before it had proven its own. The newest goes first, and the others give way
-    /// when the next backup is due.
+    /// All that are unproven, because a leader may have died before it had proven its own. The newest goes first. All but the one that
+    /// was just taken give way when the next backup is due.
     /// </summary>
-    private async Task ProveAsync(CancellationToken cancel)
+    private async Task ProveAsync(DateTimeOffset? due, string? taken, CancellationToken cancel)
     {
-        var (due, owed) = (schedule.LastDue(time.GetUtcNow()), _owesProofs);
+        var owed = _owesProofs;
         var unproven = (await store.ListAsync(_owner, cancel)).Where(b => b.Proof is null && HasKeyOf(b.Backup)).Reverse().ToList();
         _owesProofs = false;
         if (owed && unproven.Count == 0)
             await work.AllProvenAsync(cancel);
-        foreach (var backup in unproven.Select(stored => stored.Backup).TakeWhile(_ => schedule.LastDue(time.GetUtcNow()) == due))
+        foreach (var backup in unproven.Select(stored => stored.Backup))
         {
+            if (backup.Name != taken && schedule.LastDue(time.GetUtcNow()) != due)
+                return;
             try
             {
                 reports.Proven(backup, await work.ProveAsync(backup, cancel));
@@ -153,9 +158,9 @@ internal sealed class BackupController(
     }
 
     /// <summary>Whoever pauses may be about to need an old backup. But a pause that is forgotten must not fill the disk.</summary>
-    private async Task PruneAsync(CancellationToken cancel, bool heedsPause = true)
+    private async Task PruneAsync(CancellationToken cancel)
     {
-        var kept = heedsPause && await work.IsPausedAsync(cancel) ? int.CreateSaturating(2L * keep) : keep;
+        var kept = await work.MayBePausedAsync(cancel) ? int.CreateSaturating(2L * keep) : keep;
         if (await store.PruneAsync(kept, _owner, cancel) is { Count: > 0 } removed)
             reports.Pruned(removed);
     }

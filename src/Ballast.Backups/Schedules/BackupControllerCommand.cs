@@ -79,7 +79,10 @@ public static class BackupControllerCommand
                 HostIdentity.Name(host) ?? Environment.MachineName,
                 context.Time,
                 logger
-            );
+            )
+            {
+                IsElected = !isOwn,
+            };
             var work = new BackupWork(store, etcd, client, host, flags.Key.Value, proof, gate, context.Time)
             {
                 Prefix = flags.EtcdPrefix.Value,

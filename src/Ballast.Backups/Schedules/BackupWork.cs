@@ -55,7 +55,7 @@ internal sealed class BackupWork(
 
     public Task AllProvenAsync(CancellationToken cancel) => gate.ForgetAsync(Job.Proof, cancel);
 
-    public Task<bool> IsPausedAsync(CancellationToken cancel) => gate.IsPausedAsync(cancel);
+    public Task<bool> MayBePausedAsync(CancellationToken cancel) => gate.MayBePausedAsync(cancel);
 
     private async Task<Verdict> RestoreAsync(Backup backup, CancellationToken cancel)
     {
@@ -73,7 +73,7 @@ internal sealed class BackupWork(
     private async Task<BackupJobs> JobsAsync(CancellationToken cancel)
     {
         var members = await new EtcdMembership(etcd, time).ListAsync(cancel);
-        return new(members.Max(member => member.DatabaseBytes), members.Max(member => member.InUseBytes), host.BackupScratch, TargetFolder);
+        return new(members.Max(member => member.DatabaseBytes), members.Max(member => member.InUseBytes), host, TargetFolder);
     }
 
     private async Task<QuorumSize> QuorumAsync(CancellationToken cancel) =>

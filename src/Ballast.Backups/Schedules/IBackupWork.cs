@@ -18,7 +18,7 @@ internal interface IBackupWork
     /// <summary>Says that no proof is put off any more, as when somebody else has proven the backups.</summary>
     Task AllProvenAsync(CancellationToken cancel);
 
-    Task<bool> IsPausedAsync(CancellationToken cancel);
+    Task<bool> MayBePausedAsync(CancellationToken cancel);
 }
 
 /// <summary>Receives backup results. Never fails and never blocks.</summary>

@@ -18,7 +18,8 @@ public static class MachineMemory
     /// </summary>
     public static long Spare()
     {
-        var spare = Read("MemAvailable") - Read("Mapped");
+        // Shared memory counts as mapped too, but never as available.
+        var spare = Read("MemAvailable") - Math.Max(0, Read("Mapped") - Read("Shmem"));
         for (var group = Cgroup.OfMemory("self"); group is not null; group = group.Parent)
             spare = Math.Min(spare, group.Spare());
         return Math.Max(0, spare);

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Ballast.Admin.Certificates;
 using Ballast.Admin.HostSets;
-using Ballast.Admin.Pki;
 using Ballast.ComponentBase.Serving;
 using Ballast.Drills.Checks;
 using Ballast.Drills.Stages;
@@ -27,10 +26,10 @@ internal sealed class CertificatesExpiring()
     {
         var (hosts, time) = (stage.Up.CertificateHosts, stage.Target.Time);
         await LockAsync(stage, hosts);
-        var expiry = time.GetUtcNow() + Lifetime + stage.Hold;
         stage.Fault($"replace all certificates with ones that expire in {(Lifetime + stage.Hold).TotalSeconds:0} s");
-        stage.Repairs.Add("renew all certificates", () => Renew(time));
-        Renew(new StoppedClock(expiry.AddDays(-CertificateAuthority.CertificateDays)));
+        stage.Repairs.Add("renew all certificates", () => Renew(lifetime: null));
+        Renew(Lifetime + stage.Hold);
+        var expiry = time.GetUtcNow() + Lifetime + stage.Hold;
 
         await stage.ExpectAsync(Warned, async cancel =>
             (await stage.Target.StatusAsync(cancel)).Problems.Any(p => p.Contains(" expires on ", StringComparison.Ordinal))
@@ -41,10 +40,12 @@ internal sealed class CertificatesExpiring()
         await stage.UntilAsync("the replaced certificates have expired", () => time.GetUtcNow() > expiry);
         await stage.PauseAsync(3);
 
-        void Renew(TimeProvider clock)
+        void Renew(TimeSpan? lifetime)
         {
-            foreach (var host in hosts)
-                new CertificateRenewal(host.Paths, host.Authorities, clock).RenewWhileLocked(HostCertificate.All, onlyDue: false);
+            foreach (
+                var renewal in hosts.Select(host => new CertificateRenewal(host.Paths, host.Authorities, time) { Lifetime = lifetime })
+            )
+                renewal.RenewWhileLocked(HostCertificate.All, onlyDue: false);
         }
     }
 
@@ -73,10 +74,5 @@ internal sealed class CertificatesExpiring()
             cancel
         );
         return ((X509Certificate2)tls.RemoteCertificate!).NotAfter;
-    }
-
-    private sealed class StoppedClock(DateTimeOffset now) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => now;
     }
 }

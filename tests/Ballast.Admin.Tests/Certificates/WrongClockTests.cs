@@ -57,10 +57,13 @@ public sealed class WrongClockTests : IDisposable
         Assert.Empty(Invalid);
     }
 
-    [Fact]
-    public async Task A_clock_from_before_the_CA_renews_nothing()
+    [Theory]
+    [InlineData(-10_000, true)]
+    [InlineData(-800, false)]
+    [InlineData(-360, false)]
+    public async Task A_clock_from_before_the_CA_renews_nothing(int days, bool onlyDue)
     {
-        var refused = await Assert.ThrowsAsync<PkiException>(() => RenewAsync(-10_000));
+        var refused = await Assert.ThrowsAsync<PkiException>(() => RenewAsync(days, onlyDue));
 
         Assert.Contains("check the clock", refused.Message, StringComparison.Ordinal);
         Assert.Empty(Invalid);
@@ -88,10 +91,10 @@ public sealed class WrongClockTests : IDisposable
         Assert.Empty(await RenewAsync(0));
     }
 
-    private Task<IReadOnlyList<string>> RenewAsync(int daysAhead) =>
+    private Task<IReadOnlyList<string>> RenewAsync(int daysAhead, bool onlyDue = true) =>
         new CertificateRenewal(_paths, _paths, Clock(daysAhead)).RenewAsync(
             HostCertificate.All,
-            onlyDue: true,
+            onlyDue,
             TestContext.Current.CancellationToken
         );
 

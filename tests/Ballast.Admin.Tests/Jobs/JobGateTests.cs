@@ -17,7 +17,12 @@ public sealed class JobGateTests : IAsyncLifetime
     private const long MiB = 1 << 20;
 
     private static readonly Job Proof = new(Job.Proof, TimeSpan.FromMinutes(10)) { Memory = 200 * MiB };
-    private static readonly Job Snapshot = new(Job.Snapshot, TimeSpan.FromMinutes(10)) { IsEssential = true, Disk = [("/", 100 * MiB)] };
+    private static readonly Job Snapshot = new(Job.Snapshot, TimeSpan.FromMinutes(10))
+    {
+        IsEssential = true,
+        Disk = [("/", 100 * MiB)],
+        Guarded = ["/"],
+    };
 
     private readonly InMemoryApiServer _server = new();
     private readonly MovableClock _time = new();
@@ -102,6 +107,8 @@ public sealed class JobGateTests : IAsyncLifetime
         _disk = 300 * MiB;
 
         await DeferredAsync(Snapshot, "it needs 100Mi on / and leaves a reserve of 256Mi");
+        Assert.True(await RunAsync(Snapshot with { Disk = [("/proc", 100 * MiB)] }), "another disk is not guarded");
+        Assert.Equal(long.MaxValue, DiskSpace.FreeOn("/proc"));
     }
 
     [Theory]
@@ -139,6 +146,7 @@ public sealed class JobGateTests : IAsyncLifetime
 
         Assert.True(await RunAsync(Snapshot));
         await DeferredAsync(Proof, "the cluster cannot be asked");
+        Assert.True(await Gate("cp1").MayBePausedAsync(Cancel));
     }
 
     [Theory]
@@ -220,9 +228,34 @@ public sealed class JobGateTests : IAsyncLifetime
         Assert.True(_time.Offset >= TimeSpan.FromSeconds(15));
     }
 
-    private JobGate Gate(string host) =>
+    [Fact]
+    public async Task A_Lease_that_claims_to_last_for_a_year_holds_up_no_snapshot()
+    {
+        var stuck = new LeaseLock(_api, "kube-system", ClusterObjects.JobLease, "stuck");
+        await stuck.CreateAsync(new("stuck", 365 * 86400, _time.GetUtcNow(), _time.GetUtcNow(), 0), Cancel);
+
+        var running = RunAsync(Snapshot);
+        await AdvanceUntilAsync(() => Task.FromResult(running.IsCompleted), TimeSpan.FromSeconds(1));
+
+        Assert.True(await running);
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public async Task A_new_leader_takes_back_what_its_predecessor_has_reported(bool isElected, int left)
+    {
+        await DeferredAsync(Proof with { Memory = long.MaxValue / 2 }, "memory");
+
+        await Gate("cp2", isElected).RunAsync(Proof, _ => Task.FromResult(true), Cancel);
+
+        Assert.Equal(left, (await DeferredAsync()).Count);
+    }
+
+    private JobGate Gate(string host, bool isElected = false) =>
         new(() => _server.CreateClient(), host, _time, NullLogger.Instance)
         {
+            IsElected = isElected,
             Memory = new(() => Interlocked.Read(ref _memory), _time),
             FreeDisk = _ => _disk,
         };

@@ -23,6 +23,12 @@ public sealed class NodeClocksTests
         Assert.Equal(summary, NodeClocks.Problems(heartbeats, Now).SingleOrDefault()?.Summary);
     }
 
+    [Theory]
+    [InlineData(-300, "the clock of the API server is behind this machine's")]
+    [InlineData(-30, null)]
+    public void If_all_hosts_are_behind_the_API_servers_response_shows_it(int seconds, string? summary) =>
+        Assert.Equal(summary, NodeClocks.OfApiServer(Now.AddSeconds(seconds), Now).SingleOrDefault()?.Summary);
+
     private static V1Lease Heartbeat(string node, int renewed, int stamped, int revision) =>
         new()
         {

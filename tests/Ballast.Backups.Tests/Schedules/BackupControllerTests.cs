@@ -302,6 +302,21 @@ public sealed class BackupControllerTests : IDisposable
     }
 
     [Fact]
+    public async Task Proofs_that_are_owed_give_way_to_a_backup_that_becomes_due_meanwhile()
+    {
+        _work.DefersProofs = true;
+        await using var term = Lead();
+        await MoveAsync(TimeSpan.FromMinutes(109));
+
+        (_work.ProofTakes, _work.DefersProofs) = (TimeSpan.FromMinutes(1), false);
+        _time.Advance(TimeSpan.FromSeconds(30));
+        await Eventually.TrueAsync(() => _work.Done.Count == 3, "the first proof");
+        await MoveAsync(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(["take 120000", "take 130000", "prove 130000", "take 140000", "prove 140000", "prove 120000"], _work.Done);
+    }
+
+    [Fact]
     public async Task A_pause_keeps_twice_as_many_and_no_more()
     {
         _work.IsPaused = true;
@@ -486,11 +501,13 @@ public sealed class BackupControllerTests : IDisposable
 
         public bool DefersProofs { get; set; }
 
+        public TimeSpan ProofTakes { get; set; }
+
         public bool IsPaused { get; set; }
 
         public Task AllProvenAsync(CancellationToken cancel) => Task.CompletedTask;
 
-        public Task<bool> IsPausedAsync(CancellationToken cancel) => Task.FromResult(IsPaused);
+        public Task<bool> MayBePausedAsync(CancellationToken cancel) => Task.FromResult(IsPaused);
 
         public Task<BackupOwner> OwnerAsync(CancellationToken cancel) => Task.FromResult(Owner);
 
@@ -525,6 +542,7 @@ public sealed class BackupControllerTests : IDisposable
             if (DefersProofs)
                 throw new JobDeferredException("memory is short", "buy some");
             Add("prove " + Time(backup.Name));
+            (time as FakeTimeProvider)?.Advance(ProofTakes);
             await DieAtAsync("prove", cancel);
             await store.RecordAsync(backup.Name, new(Backup.CurrentVersion, Verdict.Proven, time.GetUtcNow(), Verdict.Reason), cancel);
             return Verdict;

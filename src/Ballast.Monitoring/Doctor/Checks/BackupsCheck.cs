@@ -22,7 +22,18 @@ internal sealed class BackupsCheck : ICheck
             {
                 Judge(cluster.Backups.Value, cluster.Now, cluster.Remedies.Flags),
                 ChangeLogCheck.Judge(cluster.Backups.Value, cluster.Now, cluster.Remedies.Flags),
-            }.OfType<Finding>();
+            }
+                .OfType<Finding>()
+                .Concat(Deferred(cluster));
+
+    private static IEnumerable<Finding> Deferred(ClusterFacts cluster) =>
+        from job in cluster.Status.OrNull?.Remediation.Deferred ?? []
+        select new Finding(
+            Severity.Warning,
+            $"{job.Kind} on {job.Host} is put off",
+            $"since {job.Since:u}: {job.Reason}",
+            "ballast remediation list" + cluster.Remedies.Flags
+        );
 
     public static Finding Judge(BackupHistory history, DateTimeOffset now, string flags)
     {
