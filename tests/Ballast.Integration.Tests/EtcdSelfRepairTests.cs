@@ -79,11 +79,14 @@ public sealed class EtcdSelfRepairTests
             TimeSpan.FromSeconds(60),
             "the cluster is healthy again"
         );
+        // A growing file has free pages too. A member that gave back only those would not be due again for an hour.
+        (await machines.BallastAsync("cp1", "remediation", "pause")).MustSucceed();
         for (var i = 0; (await SizesAsync()).Min() < Quota * 0.76; i++)
             (await machines.KubectlAsync("create", "configmap", $"large-{i}", $"--from-file={large}")).MustSucceed();
         (await machines.KubectlAsync("delete", "configmap", "--all", "--wait=false")).MustSucceed();
         await using var load = SteadyLoad.Start($"{network.Root("cp1")}/etc/kubernetes/admin.conf");
         (await machines.BallastAsync("cp1", "etcd", "compact")).MustSucceed();
+        (await machines.BallastAsync("cp1", "remediation", "resume")).MustSucceed();
 
         await TestCluster.EventuallyAsync(
             async () => (await SizesAsync()).Max() < Quota / 2,
