@@ -104,6 +104,8 @@ public sealed class AttachDetachTests : IAsyncDisposable
         await AddPodAsync("old", "node-1");
         await _cluster.RunAsync(c => new AttachDetachController(c));
         await AnswerAsync(await AttachmentAsync("node-1"));
+        // Until its cache has the attachment, the controller says nothing, and waits for a clock that stands still here.
+        await _cluster.Events.UntilAsync("Normal SuccessfulAttachVolume *");
 
         await _cluster.Client.Resources<V1Pod>().DeleteAsync("default", "old", new() { GracePeriodSeconds = 0 }, Cluster.Cancel);
         await AddPodAsync("new", "node-2");
