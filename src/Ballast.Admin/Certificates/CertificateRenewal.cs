@@ -25,6 +25,9 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
     /// <summary>Null for a year.</summary>
     public TimeSpan? Lifetime { get; init; }
 
+    /// <summary>The predecessors are about to be revoked, perhaps by their start. So the new ones must not inherit that.</summary>
+    public bool StartsNow { get; init; }
+
     /// <summary>Renews those of <paramref name="wanted"/> that the host has and whose CA's key is here.</summary>
     /// <param name="wanted">In this order.</param>
     /// <param name="onlyDue">Only those that expire soon, are not valid yet, do not name the host, or are revoked.</param>
@@ -102,6 +105,8 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
     private Validity ValidityAfter(X509Certificate2 predecessor, RevocationSet revocations, bool keepsEnd)
     {
         var (from, until) = Validity.From(time.GetUtcNow(), Lifetime);
+        if (StartsNow)
+            return new(from, until);
         // A revocation of a user's older certificates goes by their start, and must not reach the new one.
         var earliest = new[] { predecessor.NotBefore, revocations.ValidBeforeOf(ClientCertificate.Of(predecessor).User) }.Max();
         return new(earliest < from ? earliest : from, keepsEnd && predecessor.NotAfter > until ? predecessor.NotAfter : until);

@@ -83,7 +83,7 @@ public sealed class JobGate(Func<ApiClient> connect, string host, TimeProvider t
         catch (HttpOperationException refused) when (refused.IsForbidden)
         {
             // As after a restore of a snapshot from before the gate.
-            throw new JobDeferredException("the Role kube-system/ballast:jobs is missing", "ballast upgrade node");
+            throw new JobDeferredException("the Role kube-system/ballast:jobs is missing", "ballast etcd snapshot schedule --key FILE");
         }
         catch (Exception failed) when (failed is HttpOperationException or HttpRequestException or IOException or EtcdException)
         {

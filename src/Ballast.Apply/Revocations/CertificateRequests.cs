@@ -66,7 +66,8 @@ internal sealed record RenewCertificates(HeldCertificate[] Old, string Authoriti
             AtomicFile.Public
         );
         var kinds = HostCertificate.All.Where(kind => Old.Any(held => held.Name == kind.Name));
-        return new CertificateRenewal(agent.Paths, new(Authorities), agent.Time).RenewAsync(kinds, onlyDue: false, cancel);
+        var renewal = new CertificateRenewal(agent.Paths, new(Authorities), agent.Time) { StartsNow = true };
+        return renewal.RenewAsync(kinds, onlyDue: false, cancel);
     }
 
     private static string NoteOf(HostAgent agent) => Path.Combine(AddRevocations.FolderOf(agent).Path, "replaced");
