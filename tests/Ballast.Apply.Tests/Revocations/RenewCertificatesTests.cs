@@ -1,5 +1,4 @@
 using Ballast.Admin.Certificates;
-using Ballast.Admin.Tests;
 using Ballast.Admin.Tests.Certificates;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Revocations;
