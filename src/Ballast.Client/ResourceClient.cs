@@ -53,6 +53,19 @@ public sealed class ResourceClient<T>
         }
     }
 
+    /// <summary>Like <see cref="FindAsync"/>, from the server's cache. That may be stale, and answers without a quorum.</summary>
+    public async Task<T?> FindCachedAsync(string? ns, string name, CancellationToken cancel)
+    {
+        try
+        {
+            return await ReadAsync<T>(HttpMethod.Get, $"{Path(ns, name)}?resourceVersion=0", null, Accept, cancel);
+        }
+        catch (HttpOperationException e) when (e.IsNotFound)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Everything in scope, as of now (a consistent read).</summary>
     /// <exception cref="JsonException">An object cannot be decoded.</exception>
     public async Task<ResourceList<T>> ListAsync(ListScope scope, CancellationToken cancel)

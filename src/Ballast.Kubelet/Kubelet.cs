@@ -191,7 +191,13 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             () => node.Node,
             _time,
             _logs.CreateLogger<NodeLease>()
-        );
+        )
+        {
+            // A node that only stands in for a machine, as in a rehearsal, is meant to take that one's place.
+            Claim = options.Node.ClaimedInfo is null
+                ? new(options.NodeName, $"{options.NodeIP}", Machine.BootId, options.Node.LeaseDuration, _time)
+                : null,
+        };
         lease.WasRenewed += sent => environment.Fence?.Update(fence => fence.Renewed(sent));
         var fenced = new FencedPods(workers, runtimes.Ordinary, source.Delivered, environment);
         node.Registered += mirrors.Wake;
@@ -205,10 +211,10 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
                 ("node shutdown", options.Node.ClaimedInfo is null ? ShutDownAsync : _ => Task.CompletedTask),
                 ("certificate rotation", stop => RotateCertificateAsync(client, stop)),
                 ("serving certificate rotation", stop => RotateServingCertificateAsync(client, node, stop)),
-                ("node status", node.RunAsync),
+                ("node status", stop => AsTheNodeAsync(node.RunAsync, stop)),
                 ("node lease", lease.RunAsync),
                 ("fencing", stop => KubeletFencing.RunAsync(options.KubeconfigPath, environment, fenced, lease, recorder, stop)),
-                ("pod source", source.RunAsync),
+                ("pod source", stop => AsTheNodeAsync(source.RunAsync, stop)),
                 ("volumes", stop => volumes?.RunAsync(workers, source.Delivered, stop) ?? Task.CompletedTask),
                 ("resources", stop => resources?.RunAsync(workers, statuses, source.Delivered, stop) ?? Task.CompletedTask),
                 ("pod status", reporter.RunAsync),
@@ -217,6 +223,12 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
             _logs.CreateLogger<Kubelet>(),
             cancel
         );
+
+        async Task AsTheNodeAsync(Func<CancellationToken, Task> run, CancellationToken stop)
+        {
+            await (lease.Claim?.Settled ?? Task.CompletedTask).WaitAsync(stop);
+            await run(stop);
+        }
 
         async Task ShutDownAsync(CancellationToken stop)
         {

@@ -52,6 +52,32 @@ public static class KubeletCommand
         await BootstrapAsync(options, context, cancel);
         await using var runtimes = RuntimeEndpoint.Create(options, context.Time, context.Logs);
         using var api = options.KubeconfigPath is { } kubeconfig ? ClientFactory.FromFlag("kubeconfig", kubeconfig, "kubelet") : null;
+        var clone = new CloneVerdict(options, context.Time, logger);
+        try
+        {
+            if (!clone.IsRecorded)
+            {
+                await ServeAsync(options, runtimes, api, context, cancel);
+                return 0;
+            }
+        }
+        catch (DuplicateNodeException found)
+        {
+            await clone.RecordAsync(found, api!);
+        }
+        await clone.StopAllPodsAsync(runtimes, cancel);
+        return 1;
+    }
+
+    private static async Task ServeAsync(
+        KubeletOptions options,
+        RuntimeSet runtimes,
+        ApiClient? api,
+        ComponentContext context,
+        CancellationToken cancel
+    )
+    {
+        var logger = context.Logs.CreateLogger<Kubelet>();
         await using var beside = new Supervisor(logger, cancel);
         if (options.Keeper is { } keeper)
             _ = beside.Start("keeper", keeper.RunAsync);
@@ -61,7 +87,6 @@ public static class KubeletCommand
             _ = beside.Start("iptables hint", new IptablesHint(context.Time, logger).RunAsync);
         }
         await new Kubelet(options, runtimes, api, context).RunAsync(cancel);
-        return 0;
     }
 
     private static async Task BootstrapAsync(KubeletOptions options, ComponentContext context, CancellationToken cancel)

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.LoadBalancers;
+using Ballast.Client.Nodes;
 using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.Linux;
 
@@ -18,19 +19,27 @@ internal sealed class CloneCheck(Host host)
     private static readonly int[] OtherPorts = [HostBalancer.Port, 2380];
 
     /// <summary>Null unless this machine has been found to be a clone. It stays one while the original reboots.</summary>
-    public static string? VerdictOn(HostPaths paths) =>
-        File.Exists(RecordOn(paths)) && HostIdentity.Address(paths) is { } address && !AddressChange.IsOfThisMachine(address)
+    public static string? VerdictOn(HostPaths paths)
+    {
+        if (File.Exists(KubeletsRecordOn(paths)))
+            return File.ReadAllText(KubeletsRecordOn(paths)).Trim();
+        return File.Exists(RecordOn(paths)) && HostIdentity.Address(paths) is { } address && !AddressChange.IsOfThisMachine(address)
             ? File.ReadAllText(RecordOn(paths)).Trim()
             : null;
+    }
 
-    /// <summary>Whether the machine has lost its address, and the original runs there or has done so.</summary>
+    /// <summary>Whether that was found before, or the machine has lost its address and the original may run there.</summary>
     public async Task<bool> IsCloneAsync(CancellationToken cancel) =>
-        !AddressChange.IsOfThisMachine(host.Address) && (VerdictOn(host.Paths) is not null || await MayRunAsync(cancel));
+        VerdictOn(host.Paths) is not null || (!AddressChange.IsOfThisMachine(host.Address) && await MayRunAsync(cancel));
 
     /// <summary>Whether the host may still run at its address, be that on this machine or on another.</summary>
     public async Task<bool> MayRunAsync(CancellationToken cancel) => await AskAsync(cancel) != Original.Gone;
 
-    public static void Forget(HostPaths paths) => AtomicFile.Delete(RecordOn(paths));
+    public static void Forget(HostPaths paths)
+    {
+        AtomicFile.Delete(RecordOn(paths));
+        AtomicFile.Delete(KubeletsRecordOn(paths));
+    }
 
     /// <param name="isUnasked">Only an administrator can say that an original which has answered before is gone for good.</param>
     /// <exception cref="ClusterException">The name is, or may be, another machine's.</exception>
@@ -83,6 +92,9 @@ internal sealed class CloneCheck(Host host)
     }
 
     private static string RecordOn(HostPaths paths) => Path.Combine(paths.Settings, "clone");
+
+    /// <summary>A clone that could not reach its original at boot learns of it from the Node's Lease.</summary>
+    private static string KubeletsRecordOn(HostPaths paths) => Path.Combine(paths.KubeletData, DuplicateKubelet.FileName);
 
     private enum Original
     {

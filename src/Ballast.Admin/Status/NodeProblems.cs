@@ -37,6 +37,13 @@ public static class NodeProblems
             );
         if (node.GetAnnotation(NodeCordon.UpgradeMark) is not null)
             yield return new(node.Name(), $"the upgrade of {node.Name()} is not finished", "its node is cordoned", "ballast upgrade plan");
+        if (DuplicateKubelet.RecentOn(node) is { } clone)
+            yield return new(
+                node.Name(),
+                $"a clone of {node.Name()} has claimed its Node, and has stopped",
+                $"its address is {Line(clone)}",
+                $"ballast reset on the clone; then kubectl annotate node {Argument(node.Name())} {DuplicateKubelet.Annotation}-"
+            );
     }
 
     /// <summary>One problem for all the nodes that the controller manager does not hear, because they have one cause.</summary>

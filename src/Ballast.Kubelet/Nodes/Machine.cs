@@ -66,7 +66,7 @@ internal static class Machine
         new()
         {
             Architecture = Architecture,
-            BootID = ReadLine("/proc/sys/kernel/random/boot_id"),
+            BootID = BootId,
             ContainerRuntimeVersion = runtimeVersion,
             KernelVersion = ReadLine("/proc/sys/kernel/osrelease"),
             KubeProxyVersion = "",
@@ -81,6 +81,8 @@ internal static class Machine
 
     /// <summary>In bytes.</summary>
     public static long TotalMemory => MachineMemory.Read("MemTotal");
+
+    public static string BootId => ReadLine("/proc/sys/kernel/random/boot_id");
 
     public static string HostName => Dns.GetHostName();
 

@@ -22,14 +22,19 @@ internal sealed class NodeLease(
 
     private readonly ResourceClient<V1Lease> _leases = api.Resources<V1Lease>();
     private V1Lease? _lease;
+    private bool _wasRead;
     private volatile TaskCompletionSource _hurried = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Raised after a renewal, with the timestamp from before it was sent.</summary>
     public event Action<long>? WasRenewed;
 
+    /// <summary>Null to renew it whoever else does.</summary>
+    public NodeClaim? Claim { get; init; }
+
     /// <summary>Renews it now, unless that is under way.</summary>
     public void Hurry() => _hurried.TrySetResult();
 
+    /// <exception cref="DuplicateNodeException">Another machine has the Node.</exception>
     public async Task RunAsync(CancellationToken cancel)
     {
         while (true)
@@ -38,16 +43,20 @@ internal sealed class NodeLease(
             try
             {
                 var sent = time.GetTimestamp();
-                await RenewAsync(cancel);
-                WasRenewed?.Invoke(sent);
+                if (await TryRenewAsync(cancel))
+                    WasRenewed?.Invoke(sent);
+                else
+                    wait = RetryInterval;
             }
             catch (HttpOperationException e) when (e.IsConflict || e.IsNotFound || e.IsAlreadyExists)
             {
                 _lease = null; // Someone touched it: read it anew. Without its namespace it cannot be made yet.
                 wait = RetryInterval;
             }
-            catch (Exception e) when (!cancel.IsCancellationRequested)
+            catch (Exception e) when (!cancel.IsCancellationRequested && e is not DuplicateNodeException)
             {
+                if (e is HttpOperationException)
+                    Claim?.NoteRefusal();
                 logger.LogInformation("Failed to update lease, will retry {Lease}: {Error}", nodeName, e.ApiMessage);
                 wait = RetryInterval;
             }
@@ -56,21 +65,34 @@ internal sealed class NodeLease(
         }
     }
 
-    private async Task RenewAsync(CancellationToken cancel)
+    /// <returns>False while another machine may still have it.</returns>
+    private async Task<bool> TryRenewAsync(CancellationToken cancel)
     {
-        _lease ??= await _leases.FindAsync(Namespace, nodeName, cancel);
+        _lease ??= await ReadAsync(cancel);
+        if (Claim?.MayRenew(_lease) == false)
+        {
+            _lease = null;
+            return false;
+        }
         if (_lease is null)
-            _lease = await _leases.CreateAsync(
-                Renewed(
-                    new V1Lease
-                    {
-                        Metadata = new V1ObjectMeta { Name = nodeName, NamespaceProperty = Namespace },
-                    }
-                ),
-                cancel
-            );
+        {
+            var metadata = new V1ObjectMeta { Name = nodeName, NamespaceProperty = Namespace };
+            _lease = await _leases.CreateAsync(Renewed(new V1Lease { Metadata = metadata }), cancel);
+        }
         else
             _lease = await _leases.UpdateAsync(Renewed(_lease), cancel);
+        Claim?.NoteRenewal();
+        return true;
+    }
+
+    /// <summary>The pods wait for the first read, so that one must work without a quorum, as their list does.</summary>
+    private async Task<V1Lease?> ReadAsync(CancellationToken cancel)
+    {
+        if (Claim is null || _wasRead)
+            return await _leases.FindAsync(Namespace, nodeName, cancel);
+        var cached = await _leases.FindCachedAsync(Namespace, nodeName, cancel);
+        _wasRead = true;
+        return cached;
     }
 
     private V1Lease Renewed(V1Lease lease)
@@ -84,9 +106,19 @@ internal sealed class NodeLease(
                 Uid = registered.Metadata.Uid,
             }
             : null;
+        var annotations = lease.Metadata.Annotations;
+        if (Claim is not null)
+            annotations = new Dictionary<string, string>(annotations ?? new Dictionary<string, string>())
+            {
+                [NodeClaim.Annotation] = Claim.Signature,
+            };
         return lease with
         {
-            Metadata = lease.Metadata with { OwnerReferences = owner is null ? lease.Metadata.OwnerReferences : [owner] },
+            Metadata = lease.Metadata with
+            {
+                Annotations = annotations,
+                OwnerReferences = owner is null ? lease.Metadata.OwnerReferences : [owner],
+            },
             Spec = new V1LeaseSpec
             {
                 HolderIdentity = nodeName,

@@ -47,16 +47,17 @@ public sealed class CrashWithoutControlPlaneTests : KubeletOnFakeCri
         await Until("default", "pod", IsReady, "readiness");
         await StopAsync();
         Fake.End(Fake.Containers.Single(c => c.Value.Config.Metadata.Name == "crashes").Key, 1, "Error");
-        var lists = 0;
+        var reads = 0;
         Server.Intercept = (request, _) =>
         {
-            if (request.RequestUri!.AbsolutePath == "/api/v1/pods")
-                Interlocked.Increment(ref lists);
+            // It reads its Lease before it lists its pods.
+            if (request.RequestUri!.AbsolutePath.Contains("/leases/", StringComparison.Ordinal))
+                Interlocked.Increment(ref reads);
             throw new HttpRequestException("connection refused");
         };
 
         Run(Runtime);
-        await Eventually.TrueAsync(() => Volatile.Read(ref lists) > 1, "a second try to list the pods");
+        await Eventually.TrueAsync(() => Volatile.Read(ref reads) > 1, "a second try to reach the API");
         Assert.Equal("lives", Assert.Single(Fake.Containers.Values, c => c.Status.FinishedAt == 0).Config.Metadata.Name);
 
         Server.Intercept = null;
