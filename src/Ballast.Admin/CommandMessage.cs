@@ -19,6 +19,8 @@ public static class MessageCodes
 {
     public const string Locked = "Locked";
     public const string UnknownFlag = "UnknownFlag";
+    public const string UnknownCommand = "UnknownCommand";
+    public const string UnknownRequest = "UnknownRequest";
     public const string NotConfirmed = "NotConfirmed";
     public const string MemberHealthy = "MemberHealthy";
     public const string NoLog = "NoLog";
@@ -26,6 +28,7 @@ public static class MessageCodes
     public const string StillRegistered = "StillRegistered";
     public const string NothingToReset = "NothingToReset";
     public const string ImageChanged = "ImageChanged";
+    public const string CertificateRenewed = "CertificateRenewed";
 
     /// <summary>Its text is the JSON of the plan that a restore asks about. Builds before 0.10.0 only print that plan.</summary>
     public const string RestorePlan = "RestorePlan";

@@ -6,6 +6,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Moves;
+using Ballast.Admin.Rollouts;
 using Ballast.Admin.SelfRepair;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Status;
@@ -32,6 +33,7 @@ namespace Ballast.Admin;
 [JsonSerializable(typeof(RelayedPermits.Entry))]
 [JsonSerializable(typeof(RepairJournal))]
 [JsonSerializable(typeof(RestoreJournal))]
+[JsonSerializable(typeof(TurnBaseline))]
 internal sealed partial class JsonTypes : JsonSerializerContext
 {
     [ModuleInitializer]

@@ -6,11 +6,13 @@ using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.HostSets;
 using Ballast.Admin.Prerequisites;
+using Ballast.Admin.Rollouts;
 using Ballast.Admin.Rotations;
 using Ballast.Admin.Status;
 using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Charts;
+using Ballast.Apply.Drains;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Faults;
 using Ballast.Apply.Operations;
@@ -32,6 +34,7 @@ namespace Ballast.Apply;
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(CommandMessage))]
 [JsonSerializable(typeof(Diagnosis))]
+[JsonSerializable(typeof(DrainForecast[]))]
 [JsonSerializable(typeof(EtcdHostFacts[]))]
 [JsonSerializable(typeof(FaultAnswer))]
 [JsonSerializable(typeof(FaultRequest))]
@@ -60,6 +63,7 @@ namespace Ballast.Apply;
 [JsonSerializable(typeof(RotationState))]
 [JsonSerializable(typeof(SharedKeys[]))]
 [JsonSerializable(typeof(StoreFacts))]
+[JsonSerializable(typeof(TurnBaseline))]
 internal sealed partial class JsonTypes : JsonSerializerContext
 {
     [ModuleInitializer]

@@ -123,6 +123,7 @@ public sealed class HostEndpoint(Host host, ClusterConfiguration cluster, string
             return;
         var rollout = new HostRollout(host, RolloutScope.OfWorker(host), time) { Only = [HostBalancer.Component] };
         var differs = BalancerDiffers(wanted);
+        var before = await File.ReadAllTextAsync(Manifest, cancel);
         try
         {
             // Also without a difference: a run that was killed may have left it starting.
@@ -130,7 +131,7 @@ public sealed class HostEndpoint(Host host, ClusterConfiguration cluster, string
         }
         catch (ClusterException) when (differs)
         {
-            await rollout.PutBackAsync(cancel);
+            await rollout.RunAsync((_, _) => before, cancel);
             throw;
         }
     }

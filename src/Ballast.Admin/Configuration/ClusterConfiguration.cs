@@ -50,6 +50,9 @@ public sealed record ClusterConfiguration
     /// <summary>Those that are served too while the endpoint changes: first the new one, then the old. No file can name them.</summary>
     public IReadOnlyList<ApiEndpoint> AdditionalEndpoints { get; init; } = [];
 
+    /// <summary>The <see cref="ServiceAccountIssuers"/> that have signed before, and stay trusted. No file can name them.</summary>
+    public IReadOnlyList<string> FormerIssuers { get; init; } = [];
+
     /// <summary>Null if not said: a new cluster then has them on, and one that exists stays as it is. kubeadm has no such field.</summary>
     public LoadBalancerServices? LoadBalancerServices { get; init; }
 

@@ -30,6 +30,9 @@ public sealed record ObjectCheck(string ApiVersion, string Kind, string Conditio
     /// <summary>How long it must then go on holding. An operator may not have noticed the last host's absence yet.</summary>
     public TimeSpan StableFor { get; init; }
 
+    /// <summary>Tells it from the file's other checks.</summary>
+    internal string Key => $"{ApiVersion} {Kind} {Namespace} {Selector}: {Condition}";
+
     /// <summary>A clause for each object that fails.</summary>
     internal IEnumerable<string> Failures(IEnumerable<JsonObject> objects)
     {

@@ -35,13 +35,7 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
             Kubelet = KubeletDaemon.KeptOrRunning(_paths, present.Program!),
         };
 
-    public HostSpec Wanted =>
-        field ??= Current with
-        {
-            Cluster = WantedCluster,
-            Patches = HostPatches.Of([.. GivenPatches, .. ForeignPatches]),
-            Kubelet = IsNode && !FileChecks.IsMissing(_paths.KubeletFlags) ? WantedKubelet() : Current.Kubelet,
-        };
+    public HostSpec Wanted => field ??= RenderWanted();
 
     /// <summary>A name that moves from the SANs to the endpoint stays in the certificate.</summary>
     public HostRepair Repair =>
@@ -102,6 +96,19 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
         return [new(ChangeKind.Blocked, $"apply would {work}, but its other manifests do not show that this file was the last applied")];
     }
 
+    /// <summary>kube-proxy follows the kubelet's configuration. It must be the wanted one, or only a second plan would see that.</summary>
+    private HostSpec RenderWanted()
+    {
+        var spec = Current with
+        {
+            Cluster = WantedCluster,
+            Patches = HostPatches.Of([.. GivenPatches, .. ForeignPatches]),
+            Kubelet = IsNode && !FileChecks.IsMissing(_paths.KubeletFlags) ? WantedKubelet() : Current.Kubelet,
+        };
+        var kubelet = new HostRenderer(spec).KubeletFiles().FirstOrDefault(file => file.Kind == RenderedKind.KubeletConfiguration);
+        return spec with { NextKubeletConfiguration = kubelet?.Text };
+    }
+
     private IEnumerable<HostChange> ManifestChanges() =>
         Wanted
             .Components.Select(new HostRenderer(Wanted).Manifest)
@@ -121,7 +128,7 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
             changes is []
             && role == ClusterFileRole.ControlPlane
             && !SharedKubeletConfiguration.Matches(present.Cluster.KubeletConfiguration, WantedCluster)
-            ? [new(ChangeKind.KubeletSetting, $"the ConfigMap {SharedKubeletConfiguration.MapName}, for the nodes that join")]
+            ? [new(ChangeKind.StoredKubeletSetting, $"the ConfigMap {SharedKubeletConfiguration.MapName}, for the nodes that join")]
             : changes;
     }
 
@@ -162,6 +169,7 @@ public sealed class HostComparison(HostSpec present, ClusterFileRole role, TimeP
             EtcdHostRole.WitnessComponent => role == ClusterFileRole.Witness,
             // A node that kubeadm has joined goes to the endpoint.
             HostBalancer.Component => IsNode
+                && File.Exists(_paths.Kubeconfig("kubelet.conf"))
                 && File.ReadAllText(_paths.Kubeconfig("kubelet.conf"))
                     .Contains(new HostBalancer(present.Host).Server, StringComparison.Ordinal),
             // Deleting its manifest is how a network plugin replaces it, so only an empty one is filled.

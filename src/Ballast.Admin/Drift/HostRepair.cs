@@ -35,6 +35,7 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
         [
             .. LostKeys.On(_paths, current.State) is { } lost ? [new(ChangeKind.Held, lost)] : Array.Empty<HostChange>(),
             .. Certificates.Select(certificate => certificate.Find()).OfType<HostChange>(),
+            .. new LostKubeletKubeconfig(current, time).Find() is { } kubeconfig ? [kubeconfig] : Array.Empty<HostChange>(),
             .. Rendered.Files.SelectMany(ChangesOf),
             // A kubelet that somebody has stopped stays so.
             .. RunsThisBuild && SystemdUnit.IsUsedOn(_paths) ? Rendered.Units.SelectMany(HostDifference.OfUnit) : [],
@@ -46,6 +47,7 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
     {
         using var held = HostLock.Take(_paths);
         await IssueCertificatesAsync(cancel);
+        new LostKubeletKubeconfig(current, time).Write();
         var plan = Plan().ToLookup(change => change.Kind, change => change.Subject);
 
         var missing = Rendered.Files.IntersectBy(plan[ChangeKind.Missing], file => file.Path).ToList();

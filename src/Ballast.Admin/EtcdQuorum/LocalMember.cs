@@ -22,10 +22,10 @@ internal sealed class LocalMember(Host host, TimeProvider time)
     }
 
     /// <exception cref="ClusterException">It does not answer in time, or sees no leader.</exception>
-    public async Task AwaitLeaderAsync(CancellationToken cancel)
+    public async Task AwaitLeaderAsync(CancellationToken cancel, TimeSpan? timeout = null)
     {
         using var etcd = ClusterEtcd.Connect([host], time);
-        var poll = new Poll(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(90), time);
+        var poll = new Poll(TimeSpan.FromMilliseconds(250), timeout ?? TimeSpan.FromSeconds(90), time);
         if (!await poll.UntilAsync(async () => await EtcdMembership.AskAsync(etcd, etcd.Endpoints[0], cancel) is { Leader: not 0 }, cancel))
             throw new ClusterException($"etcd on {host.Name} saw no leader {poll.Within}") { Hint = KubeletLogHint };
     }

@@ -12,7 +12,7 @@ public sealed record HostChange(ChangeKind Kind, string Text, string Subject = "
         Kind switch
         {
             ChangeKind.Missing or ChangeKind.Mode or ChangeKind.Disabled or ChangeKind.Certificate => Remedy.Repair,
-            ChangeKind.KubeletSetting => Remedy.RestartKubelet,
+            ChangeKind.KubeletSetting or ChangeKind.StoredKubeletSetting => Remedy.RestartKubelet,
             ChangeKind.Patches or ChangeKind.UnusedFile or ChangeKind.UnusedBuild => Remedy.CleanUp,
             ChangeKind.Kept or ChangeKind.Blocked or ChangeKind.Held => Remedy.None,
             _ => Remedy.Upgrade,
@@ -35,6 +35,9 @@ public enum ChangeKind
     /// <summary>Any other flag or field of a component.</summary>
     Setting,
     KubeletSetting,
+
+    /// <summary>Only the copy of those settings that the cluster keeps for the nodes that join.</summary>
+    StoredKubeletSetting,
 
     /// <summary>The copy that the host keeps of its patches.</summary>
     Patches,
@@ -59,7 +62,7 @@ public enum Remedy
     /// <summary>Nothing restarts.</summary>
     Repair,
 
-    /// <summary>The node is drained, and components restart.</summary>
+    /// <summary>Static pods restart. For another program the kubelet does too, and the node is drained.</summary>
     Upgrade,
     RestartKubelet,
 

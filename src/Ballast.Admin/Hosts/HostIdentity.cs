@@ -1,4 +1,5 @@
 using System.Net;
+using Ballast.Admin.Files;
 using Ballast.ComponentBase.Configuration;
 
 namespace Ballast.Admin.Hosts;
@@ -24,10 +25,19 @@ public static class HostIdentity
     public static string? Name(HostPaths paths)
     {
         const string Flag = "--hostname-override=";
-        return paths.RunsOnlyEtcd && File.Exists(paths.KubeletFlags)
+        return (paths.RunsOnlyEtcd || HasLostKubeconfig(paths)) && File.Exists(paths.KubeletFlags)
             ? KubeletDaemon.Kept(paths, "ballast").Command.LastOrDefault(f => f.StartsWith(Flag, StringComparison.Ordinal))?[Flag.Length..]
             : NodeName(paths);
     }
+
+    /// <summary>
+    /// A host that is still joining has no <c>kubelet.conf</c> either, but its kubelet has never had a Node. A worker whose only
+    /// certificate was in that file does not count: it has to join again.
+    /// </summary>
+    public static bool HasLostKubeconfig(HostPaths paths) =>
+        FileChecks.IsMissing(paths.Kubeconfig("kubelet.conf"))
+        && File.Exists(Path.Combine(paths.KubeletData, "last-node.json"))
+        && (IsControlPlane(paths) || File.Exists(paths.KubeletClientPair));
 
     /// <summary>The address that its kubelet was told to listen on; null if there is none.</summary>
     public static IPAddress? Address(HostPaths paths)
@@ -42,7 +52,7 @@ public static class HostIdentity
         // A slip in one of the two files must not be reported as a missing host.
         foreach (var path in new[] { paths.Kubeconfig("kubelet.conf"), paths.KubeletConfig })
         {
-            if (ConfigurationFile.Read(path) is { IsReadable: true, Documents: [] } file)
+            if (!FileChecks.IsMissing(path) && ConfigurationFile.Read(path) is { IsReadable: true, Documents: [] } file)
                 file.Check(problems => new ClusterException(problems));
         }
         return Name(paths) is { } name && Address(paths) is { } found

@@ -52,6 +52,9 @@ public sealed record HostPaths(string Root)
     /// <summary>Where the kubelet keeps certificates that it asked for itself.</summary>
     public string KubeletCertificates => Path.Combine(KubeletData, "pki");
 
+    /// <summary>Its client certificate and key, once it has rotated them.</summary>
+    public string KubeletClientPair => Path.Combine(KubeletCertificates, "kubelet-client-current.pem");
+
     /// <summary>The kubelet's flags on a host that <c>init</c> or <c>join</c> made.</summary>
     public string KubeletFlags => Path.Combine(KubeletData, "kubeadm-flags.env");
 

@@ -51,6 +51,10 @@ public static partial class KubeletDaemon
     public static HostProcess? ProcessOn(HostPaths paths) =>
         new HostProcesses(paths).List().Where(p => p.Component == "kubelet").MinBy(p => p.StartTicks);
 
+    /// <summary>Whether its configuration was written after it had started. The start of a process is known only roughly.</summary>
+    internal static bool HasUnreadConfiguration(HostPaths paths) =>
+        File.GetLastWriteTimeUtc(paths.KubeletConfig) > ProcessOn(paths)?.StartedAt() + TimeSpan.FromSeconds(2);
+
     /// <summary>Saves the flags where kubeadm does, for later commands.</summary>
     public static void KeepFlags(Daemon kubelet, HostPaths paths) => FlagsFile(kubelet, paths).Write();
 

@@ -17,6 +17,9 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
     /// <summary>Upstream's default etcd prefix.</summary>
     public const string DefaultEtcdPrefix = "/registry";
 
+    /// <summary>That of service account tokens, unless a flag names another.</summary>
+    public const string Issuer = "https://kubernetes.default.svc.cluster.local";
+
     /// <summary>A member's metrics port, plain HTTP.</summary>
     public const int EtcdMetricsPort = 2381;
 
@@ -118,7 +121,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
                 "--requestheader-extra-headers-prefix=X-Remote-Extra-",
                 "--requestheader-group-headers=X-Remote-Group",
                 "--requestheader-username-headers=X-Remote-User",
-                "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
+                $"--service-account-issuer={Issuer}",
                 $"--service-account-key-file={paths.Pki("sa.pub")}",
                 $"--service-account-signing-key-file={paths.Pki("sa.key")}",
                 $"--service-cluster-ip-range={serviceRange}",

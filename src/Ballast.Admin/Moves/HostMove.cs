@@ -93,9 +93,12 @@ public sealed class HostMove(Host host, ISteps steps, TimeProvider time)
     /// <exception cref="ClusterException">It does not come back in time.</exception>
     public async Task FinishAsync(NewAddresses addresses, CancellationToken cancel)
     {
-        using var held = HostLock.Take(_paths);
-        if (IsDue)
-            await StartAsync(addresses, cancel);
+        // Not during the wait: the host's self-repair needs the lock, if it has to replace the member.
+        using (HostLock.Take(_paths))
+        {
+            if (IsDue)
+                await StartAsync(addresses, cancel);
+        }
         try
         {
             await AwaitAsync(cancel);
@@ -132,8 +135,8 @@ public sealed class HostMove(Host host, ISteps steps, TimeProvider time)
     {
         var journal = MoveJournal.Find(_paths) ?? throw new ClusterException("its move was not prepared");
         await StopAsync(addresses, cancel);
-        if (HasMember)
-            await new MemberMove(host, addresses, time).UpdatePeerUrlsAsync(cancel);
+        if (HasMember && !await new MemberMove(host, addresses, time).UpdatePeerUrlsAsync(cancel))
+            steps.Warn("its etcd member does not run with its data, so the host's self-repair has to replace it");
         foreach (var certificate in Certificates)
             await certificate.EnsureAsync([], Former.Where(former => !addresses.IsEndpoint(former)), cancel);
         // Last, because until now a kubelet that a reboot starts cannot listen, and so starts nothing.
@@ -153,7 +156,7 @@ public sealed class HostMove(Host host, ISteps steps, TimeProvider time)
     private async Task AwaitAsync(CancellationToken cancel)
     {
         if (HasMember)
-            await new LocalMember(host, time).AwaitLeaderAsync(cancel);
+            await new LocalMember(host, time).AwaitLeaderAsync(cancel, Timeout);
         if (HostIdentity.IsControlPlane(_paths))
             await new RestoredControlPlane(host, time).AwaitApiServerAsync(cancel);
         if (_paths.RunsOnlyEtcd)

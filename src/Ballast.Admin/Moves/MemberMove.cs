@@ -53,8 +53,9 @@ internal sealed class MemberMove(Host host, NewAddresses addresses, TimeProvider
         new HostProcesses(_paths).StopDaemonAsync("etcd", TimeSpan.FromSeconds(20), time, cancel);
 
     /// <summary>Each member updates all URLs. So one that has finished, and runs without the proxy, reaches those that are late.</summary>
-    /// <exception cref="ClusterException">The member exits, or there is no quorum in time.</exception>
-    public async Task UpdatePeerUrlsAsync(CancellationToken cancel)
+    /// <returns>False if the member has exited, and the others know its new URL all the same.</returns>
+    /// <exception cref="ClusterException">The member exits while the others have no quorum, or there is none in time.</exception>
+    public async Task<bool> UpdatePeerUrlsAsync(CancellationToken cancel)
     {
         await using var proxy = new PeerProxy(addresses);
         using var process = Start(proxy.Url);
@@ -63,6 +64,9 @@ internal sealed class MemberMove(Host host, NewAddresses addresses, TimeProvider
             var poll = new Poll(TimeSpan.FromMilliseconds(500), Timeout, time);
             while (await TryUpdateAsync(cancel) is { } obstacle)
             {
+                // One from a backup of its machine has forgotten entries that it had acknowledged, and panics when the leader says so.
+                if (process.HasExited && await TryUpdateThroughOthersAsync(cancel))
+                    return false;
                 if (process.HasExited)
                     throw new ClusterException($"etcd has exited with {process.ExitCode}") { Hint = $"see {Log}" };
                 if (!await poll.NextAsync(cancel))
@@ -71,6 +75,7 @@ internal sealed class MemberMove(Host host, NewAddresses addresses, TimeProvider
                         Hint = $"most members must run, and reach each other's port 2380; see {Log}",
                     };
             }
+            return true;
         }
         finally
         {
@@ -94,6 +99,24 @@ internal sealed class MemberMove(Host host, NewAddresses addresses, TimeProvider
         catch (EtcdException failed)
         {
             return failed.Message;
+        }
+    }
+
+    private async Task<bool> TryUpdateThroughOthersAsync(CancellationToken cancel)
+    {
+        var urls = addresses.Members.Except([$"{host.Address}"]).Select(address => new Uri($"https://{address.WithPort(2379)}")).ToList();
+        if (urls is [])
+            return false;
+        using var others = ClusterEtcd.Connect(urls, _paths, time);
+        try
+        {
+            foreach (var (id, address) in Outdated(await others.Members.ListCurrentAsync(cancel)))
+                await others.Members.UpdateAsync(id, $"https://{address.WithPort(2380)}", cancel);
+            return true;
+        }
+        catch (EtcdException)
+        {
+            return false; // The caller reports the member's exit, which is the cause.
         }
     }
 

@@ -20,10 +20,7 @@ internal sealed class KubeletFinalizePhase : IPhase
 
     public Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
-        var (file, certificate) = (
-            context.Paths.Kubeconfig("kubelet.conf"),
-            Path.Combine(context.Paths.KubeletData, "pki/kubelet-client-current.pem")
-        );
+        var (file, certificate) = (context.Paths.Kubeconfig("kubelet.conf"), context.Paths.KubeletClientPair);
         if (!File.Exists(file) || !File.Exists(certificate))
             return Task.FromResult("it has not renewed one yet");
         var text = File.ReadAllText(file);

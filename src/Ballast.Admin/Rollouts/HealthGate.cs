@@ -24,7 +24,7 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
         var (waited, stableFor) = (new TimeSpan[checks.Count], new TimeSpan[checks.Count]);
         for (var last = time.GetTimestamp(); ; await Task.Delay(PollEvery, time, cancel))
         {
-            var failures = await Task.WhenAll(checks.Select(check => FailureAsync(check, cancel)));
+            var failures = await FailuresAsync(cancel);
             (var round, last) = (time.GetElapsedTime(last), time.GetTimestamp());
             var isOpen = true;
             foreach (var (i, check) in checks.Index())
@@ -51,10 +51,13 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
         }
     }
 
-    private static ClusterException Failed(string when, string failure, string hint) =>
-        new($"a health check still fails {when}, so no further node is drained: {failure}") { Hint = hint };
+    /// <summary>One look at each check, in their order: why it fails, or null.</summary>
+    public Task<string?[]> FailuresAsync(CancellationToken cancel) => Task.WhenAll(checks.Select(check => FailureAsync(check, cancel)));
 
-    private static bool IsSilence(Exception e, CancellationToken cancel) =>
+    private static ClusterException Failed(string when, string failure, string hint) =>
+        new($"a health check still fails {when}, so no further host is changed: {failure}") { Hint = hint };
+
+    internal static bool IsSilence(Exception e, CancellationToken cancel) =>
         e is HttpOperationException or HttpRequestException or IOException or TimeoutException or OperationCanceledException
         && !cancel.IsCancellationRequested;
 

@@ -36,11 +36,15 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
     /// <summary>This many restarts since the manifest was written are blamed on the manifest.</summary>
     private const int RestartsOfABrokenOne = 3;
 
-    private readonly ManifestBackups _backups = new(host.Paths);
     private readonly ApiServerDrain _apiServer = new(host, time);
 
     /// <summary>The components to look at, in rollout order.</summary>
     public IReadOnlyList<string> Only { get; init; } = HostRenderer.Components;
+
+    /// <summary>
+    /// Gets the old manifests, for <see cref="PutBackAsync"/>. Null for a rollout that only goes forward, as in a rotation.
+    /// </summary>
+    public ChangeJournal? Journal { get; init; }
 
     /// <param name="manifest">The new manifest of a component, given the current one.</param>
     /// <param name="cancel">Stops it after the component that is in progress.</param>
@@ -62,9 +66,10 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
             {
                 await UntilAsync($"{component}@{host.Name} is not touched", token => OthersProblemAsync(component, token), cancel);
                 isDrained = component == "etcd" && await DrainApiServerAsync(cancel);
-                if (well || _backups.Find(component) is null)
-                    _backups.Keep(component, current);
-                AtomicFile.Write(host.Paths.Manifest(component), wanted, AtomicFile.Secret);
+                if (Journal is null)
+                    AtomicFile.Write(host.Paths.Manifest(component), wanted, AtomicFile.Secret);
+                else
+                    Journal.Write(host.Paths.Manifest(component), wanted, AtomicFile.Secret, isWorking: well);
             }
             await BackAsync(component, isDrained, cancel);
             taken.Add(component);
@@ -73,12 +78,7 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
     }
 
     /// <summary>The components whose manifest is not the one that was kept, in rollout order.</summary>
-    public IReadOnlyList<string> Changed =>
-        [
-            .. Only.Where(c =>
-                File.Exists(host.Paths.Manifest(c)) && _backups.Find(c) is { } old && old != File.ReadAllText(host.Paths.Manifest(c))
-            ),
-        ];
+    public IReadOnlyList<string> Changed => [.. Only.Where(component => FormerManifest(component) is not null)];
 
     /// <summary>
     /// Gives all that have <see cref="Changed"/> their old manifests back, one at a time, and waits until each is healthy.
@@ -98,7 +98,7 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
             // Asked again, because a drain takes seconds.
             if (component == "etcd" && await LostPeerAsync(cancel) is { } lost)
                 throw new ClusterException($"etcd keeps its new manifest, because without {lost.Called} a restart would cost the quorum");
-            AtomicFile.Write(host.Paths.Manifest(component), _backups.Find(component)!, AtomicFile.Secret);
+            AtomicFile.Write(host.Paths.Manifest(component), FormerManifest(component)!, AtomicFile.Secret);
             try
             {
                 if (first is null)
@@ -111,6 +111,8 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
         }
         return first is null ? changed : throw first;
     }
+
+    private string? FormerManifest(string component) => Journal?.FormerTextOf(host.Paths.Manifest(component));
 
     /// <summary>Load balancers reset the connections of an API server that is without etcd for as long as a restart takes.</summary>
     private async Task<bool> DrainApiServerAsync(CancellationToken cancel)

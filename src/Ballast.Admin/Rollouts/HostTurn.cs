@@ -6,7 +6,8 @@ using k8s.Models;
 namespace Ballast.Admin.Rollouts;
 
 /// <summary>
-/// One node's turn in an upgrade, a reboot or a removal: check, drain, act, wait, uncordon, check. What the user has set on it stays.
+/// One node's turn in a change, a reboot or a removal: check, drain, act, wait, uncordon, check. What the user has set on it stays.
+/// A turn that does not drain only acts. <see cref="TurnWatch"/> tells whether a turn has hurt the node.
 /// </summary>
 public sealed class HostTurn(ApiClient api, string node, TurnOptions options, ISteps steps, TimeProvider time)
 {
@@ -34,6 +35,14 @@ public sealed class HostTurn(ApiClient api, string node, TurnOptions options, IS
     /// <exception cref="ClusterException">A step has failed. If that was the act, the node stays cordoned.</exception>
     public async Task RunAsync(Func<Task> act, CancellationToken cancel, bool isDrained = false)
     {
+        if (!options.Drains)
+        {
+            await act();
+            // An interrupted run may have drained it for a change that is done by now, or is no longer asked for.
+            if (await IsUnderWayAsync(cancel))
+                await steps.RunAsync($"Uncordon {node}", ReturnAsync, cancel);
+            return;
+        }
         var isChecked = await CheckAsync(cancel);
         var broken = await IsUnderWayAsync(cancel) ? [] : await UnreadyDaemonsAsync(cancel);
         if (!isDrained)

@@ -112,7 +112,7 @@ public sealed class NodeDrain(ApiClient api, string node, TimeProvider time)
     public static bool WouldBeLost(V1Pod pod) =>
         ControllerOf(pod) is null && pod.Metadata.DeletionTimestamp is null && pod.Status?.Phase is not ("Succeeded" or "Failed");
 
-    private static bool IsMirror(V1Pod pod) => pod.Metadata.Annotations?.ContainsKey("kubernetes.io/config.mirror") == true;
+    public static bool IsMirror(V1Pod pod) => pod.Metadata.Annotations?.ContainsKey("kubernetes.io/config.mirror") == true;
 
     public static V1OwnerReference? ControllerOf(V1Pod pod) => pod.Metadata.OwnerReferences?.FirstOrDefault(o => o.Controller == true);
 

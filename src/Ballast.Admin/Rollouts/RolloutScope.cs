@@ -54,6 +54,16 @@ public sealed record RolloutScope(string Kubeconfig, string CaFile, IReadOnlyLis
         );
     }
 
+    /// <summary>Asks nobody, so it is there while the API is down. The host's own member of etcd tells of the others.</summary>
+    internal static RolloutScope OfHostAlone(Host host, TimeProvider time) =>
+        new(
+            host.Paths.Kubeconfig(HostIdentity.IsAdministrator(host.Paths) ? "admin.conf" : "kubelet.conf"),
+            host.Paths.Pki("ca.crt"),
+            [],
+            () => ClusterEtcd.Connect([host], time),
+            Looking(host)
+        );
+
     /// <summary>A worker has no static pods that the cluster depends on.</summary>
     public static RolloutScope OfWorker(Host host) =>
         new(

@@ -35,6 +35,9 @@ public static class ClusterObjects
 
     private const string AdditionalEndpointsKey = nameof(ClusterConfiguration.AdditionalEndpoints);
 
+    /// <summary>One in each line.</summary>
+    private const string FormerIssuersKey = nameof(ClusterConfiguration.FormerIssuers);
+
     private const string ForwardRulesKey = nameof(ClusterConfiguration.ForwardRules);
 
     /// <summary>Its key with kube-proxy's configuration, if the cluster has one. Every joining host may read this ConfigMap.</summary>
@@ -102,6 +105,8 @@ public static class ClusterObjects
             data[DnsSettings.Key] = dns.Render();
         if (cluster.AdditionalEndpoints.Count > 0)
             data[AdditionalEndpointsKey] = JsonCodec.Default.Serialize(cluster.AdditionalEndpoints);
+        if (cluster.FormerIssuers.Count > 0)
+            data[FormerIssuersKey] = string.Join('\n', cluster.FormerIssuers);
         return data;
     }
 
@@ -226,6 +231,9 @@ public static class ClusterObjects
 
                 Dns = DnsSettings.In(map.Data),
                 AdditionalEndpoints = map.Data.TryGetValue(AdditionalEndpointsKey, out var endpoints) ? ParseEndpoints(endpoints) : [],
+                FormerIssuers = map.Data.TryGetValue(FormerIssuersKey, out var issuers)
+                    ? issuers.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+                    : [],
 
                 ForwardRules = map.Data.TryGetValue(ForwardRulesKey, out var rules) ? rules : null,
                 WireGuard = WireGuardApi.StageIn(map.Data) switch
@@ -270,6 +278,7 @@ public static class ClusterObjects
         string[] removable =
         [
             AdditionalEndpointsKey,
+            FormerIssuersKey,
             BgpSettings.Key,
             ProxyKey,
             .. KnownSettings.Own.Where(setting => setting.Rule == SettingRule.Follows).Select(setting => setting.Key),

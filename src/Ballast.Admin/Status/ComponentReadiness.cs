@@ -17,23 +17,31 @@ public sealed class ComponentReadiness(string flags, TimeProvider time)
     private const string ApiServer = "kube-apiserver";
 
     /// <summary>Every component that the host has a manifest of, by that manifest's probe.</summary>
-    public async Task<IEnumerable<HostProblem>> OfHostAsync(string host, HostPaths paths, CancellationToken cancel)
+    public async Task<IEnumerable<HostProblem>> OfHostAsync(string host, HostPaths paths, CancellationToken cancel) =>
+        from unready in await FindAsync(host, paths, cancel)
+        select NotReady(unready.Component, host, unready.Reason);
+
+    /// <summary>The names of those components.</summary>
+    public async Task<IReadOnlyList<string>> UnreadyOnAsync(string host, HostPaths paths, CancellationToken cancel) =>
+        [.. (await FindAsync(host, paths, cancel)).Select(unready => unready.Component)];
+
+    private async Task<IEnumerable<Unready>> FindAsync(string host, HostPaths paths, CancellationToken cancel)
     {
         await Task.Yield();
         var processes = new HostProcesses(paths).List();
         // The state of a host that is stopped or paused as a whole says enough.
         if (processes.All(process => process.Paused || process.Component == HostProcesses.Watchdog))
             return [];
-        return (await Task.WhenAll(HostRenderer.Components.Select(AskAsync))).OfType<HostProblem>();
+        return (await Task.WhenAll(HostRenderer.Components.Select(AskAsync))).OfType<Unready>();
 
-        async Task<HostProblem?> AskAsync(string component)
+        async Task<Unready?> AskAsync(string component)
         {
             if (ProbeOf(component, paths) is not { } probe)
                 return null;
             if (processes.Any(process => process.Component == component && process.Paused))
-                return NotReady(component, host, "its process is paused");
+                return new(component, "its process is paused");
             probe = probe with { LastWords = () => LastWords(component) };
-            return await probe.RunAsync(time, cancel) is { } reason ? NotReady(component, host, reason) : null;
+            return await probe.RunAsync(time, cancel) is { } reason ? new(component, reason) : null;
         }
 
         string? LastWords(string component)
@@ -96,4 +104,6 @@ public sealed class ComponentReadiness(string flags, TimeProvider time)
                     ? X509Certificate2.CreateFromPem(pair.CertificatePem, pair.KeyPem)
                     : throw new PkiException("admin.conf has no certificate"),
         };
+
+    private sealed record Unready(string Component, string Reason);
 }

@@ -75,6 +75,7 @@ public sealed record EtcdSurvey(IReadOnlyList<EtcdMemberStatus> Voters, IReadOnl
             {
                 Check = HealthChecks.Quorum,
                 IsCritical = true,
+                IsSplitOfEtcd = true,
             };
         foreach (var learner in Learners)
             yield return new(learner, $"the etcd member {learner} has no vote", "it is a learner: a join is under way, or has died", list);

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Ballast.Admin.Bird;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.LoadBalancers;
@@ -26,9 +27,6 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
     /// <summary>Until a standby has replaced a leader that died or hangs.</summary>
     public const int FailoverSeconds = 5;
 
-    /// <summary>A <see cref="Summary"/> that only the side which lists the other can give.</summary>
-    public const string OfTwoHistories = $"{EtcdHistory.SplitSummary}, so writes may be lost.";
-
     private static readonly string[] Elected = ["kube-controller-manager", "kube-scheduler"];
 
     /// <summary>The components that use leader election. Backups are optional.</summary>
@@ -49,6 +47,10 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
     /// <summary>What the number means, in a sentence or two.</summary>
     public string Summary { get; init; } = "Nothing is known about the control plane.";
 
+    /// <summary>Only the side of etcd that lists the other can tell.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasTwoHistories { get; init; }
+
     public static FailureBudget Of(ClusterStatus status)
     {
         var budget = new FailureBudget(
@@ -61,6 +63,8 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
             ],
             [.. status.Hosts.Select(host => Loss(status, host))]
         );
+        if (status.HostProblems.Any(problem => problem.IsSplitOfEtcd))
+            return budget with { Summary = $"{EtcdHistory.SplitSummary}, so writes may be lost.", HasTwoHistories = true };
         if (Outage(status) is { } outage)
             return budget with { Summary = outage };
         var mayFail = budget
@@ -82,8 +86,7 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
     }
 
     private static string? Outage(ClusterStatus status) =>
-        status.HostProblems.Any(problem => problem.Summary == EtcdHistory.SplitSummary) ? OfTwoHistories
-        : !SizeOf(status).MayHold ? "etcd has no quorum, so writes are refused."
+        !SizeOf(status).MayHold ? "etcd has no quorum, so writes are refused."
         : !SizeOf(status).Holds ? "Too few etcd members answer to confirm a quorum."
         : HasAlarm(status) ? "etcd has raised an alarm, so writes are refused."
         : Serving(status).Count == 0 ? "No API server is ready."

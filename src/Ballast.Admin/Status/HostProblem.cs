@@ -12,6 +12,8 @@ public sealed record HostProblem(string Host, string Summary, string Evidence, s
 
     internal bool HasLostPeering { get; init; }
 
+    internal bool IsSplitOfEtcd { get; init; }
+
     public Problem AsProblem() => new(Check, Summary, Evidence, Command) { IsCritical = IsCritical };
 
     public override string ToString() => AsProblem().Sentence;

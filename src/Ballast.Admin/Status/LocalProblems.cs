@@ -1,6 +1,7 @@
 using Ballast.Admin.Certificates;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Phases;
+using Ballast.Admin.Rollouts;
 
 namespace Ballast.Admin.Status;
 
@@ -26,6 +27,14 @@ internal static class LocalProblems
             let verdict = CloneCheck.VerdictOn(host.Paths)
             where verdict is not null
             select new HostProblem(host.Name, $"{host.Name} starts no pod", verdict, ResetAdvice.For(host.Paths)),
+            .. from host in hosts
+            where new ChangeJournal(host.Paths).IsOpen
+            select new HostProblem(
+                host.Name,
+                $"a change of {host.Name} is not confirmed",
+                "",
+                "ballast apply -f FILE, or ballast upgrade node"
+            ),
             .. NotYetValid(hosts, flags, time.GetUtcNow()),
             .. (await peerings).SelectMany(problems => problems),
             .. (await Task.WhenAll(daemons)).OfType<HostProblem>(),

@@ -13,6 +13,9 @@ public sealed record Problem(string Check, string Summary, string Evidence = "",
     /// <summary>A part could not be asked, and may be healthy.</summary>
     public bool IsUnknown { get; init; }
 
+    /// <summary>A command is at work, or was interrupted. That by itself breaks nothing.</summary>
+    public bool IsUnfinishedChange { get; init; }
+
     /// <summary>Its line in <c>status</c>.</summary>
     public string Sentence
     {

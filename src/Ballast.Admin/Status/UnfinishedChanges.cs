@@ -61,5 +61,5 @@ internal static class UnfinishedChanges
     }
 
     private static Problem Of(string change, string evidence, string command) =>
-        new(HealthChecks.ControlPlanes, $"{change} is not finished", evidence, $"ballast {command}");
+        new(HealthChecks.ControlPlanes, $"{change} is not finished", evidence, $"ballast {command}") { IsUnfinishedChange = true };
 }

@@ -31,8 +31,8 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
     /// <summary>Null for those that each host has kept.</summary>
     public HostPatches? Patches { get; init; }
 
-    /// <inheritdoc cref="HostTarget.Drains"/>
-    internal bool Drains { get; init; } = true;
+    /// <summary>What the host's kubelet is about to get; null if it keeps its configuration.</summary>
+    public string? KubeletConfiguration { get; init; }
 
     public TurnOptions Turn { get; init; } = new();
 
@@ -95,7 +95,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
                     var changed = await RollOutAsync(
                         api,
                         wanted,
-                        host => host == first ? KeepAsync(api, wanted, token) : Task.CompletedTask,
+                        host => host == first && !Turn.AwaitsConfirmation ? KeepAsync(api, wanted, token) : Task.CompletedTask,
                         token
                     );
                     return new UpgradeOutcome(changed, change.Changes(current));
@@ -103,6 +103,10 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
                 cancel
             );
         });
+
+    /// <summary>Stores the configuration, after an <see cref="ApplyAsync"/> that awaits its confirmation.</summary>
+    public async Task StoreAsync(ApiClient api, ConfigurationChange change, CancellationToken cancel) =>
+        await KeepAsync(api, change.On(await StoredAsync(api, change, cancel)), cancel);
 
     /// <summary>Upgrades these hosts to the cluster's current configuration.</summary>
     /// <returns>The hosts that were changed.</returns>
@@ -207,7 +211,10 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         var etcd = new EtcdUpgrade(scope, steps, time);
         await etcd.CheckAsync(targets.Select(t => t.Host), cancel);
         foreach (var target in targets.Where(t => t.Plan(UnknownVersions).Any(c => c.IsNeeded)))
+        {
             await new UpgradePreflight(wanted, program).RequireAsync(target.Host, cancel);
+            new BreakingChanges(target.Spec()) { HasPeers = scope.ApiServers.Count > 1 }.Refuse();
+        }
         var changed = new List<string>();
         foreach (var (i, target) in targets.Index())
         {
@@ -244,6 +251,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
             () =>
                 HostSpec.Read(wanted, host.Host, program).With(Patches) with
                 {
+                    NextKubeletConfiguration = KubeletConfiguration,
                     EtcdUrls = host.EtcdUrls,
                     VersionOf = component => skew?.Allowed(host.Host.Name, component, wanted.ServedVersion) ?? wanted.ServedVersion,
                 },
@@ -252,7 +260,6 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         )
         {
             KubeletVersion = wanted.ServedVersion.GitVersion,
-            Drains = Drains,
             Turn = Turn,
         };
 
@@ -284,6 +291,8 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
     {
         if (change.Arguments.Count > 0 && NodeRestrictionFlag.Warning(wanted) is { } unrestricted)
             steps.Warn(unrestricted);
+        if (change.Arguments.Count > 0 && ServiceAccountIssuers.Warning(wanted) is { } trusted)
+            steps.Warn(trusted);
     }
 
     private void WarnOfOwnStaticPods()

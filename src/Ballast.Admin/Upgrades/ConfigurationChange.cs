@@ -58,6 +58,8 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
             if (setting.TextOf(wanted) is { } value && value != setting.TextOf(File!) && value != setting.Default)
                 yield return $"{setting.Name} stays {(value is ['{', ..] ? "as it is" : value)}, although the file does not say so: {setting.Way}";
         }
+        if (ServiceAccountIssuers.Warning(wanted) is { } trusted)
+            yield return trusted;
         if (NamesMembers(current) && !NamesMembers(wanted))
             yield return $"the API servers keep the members that {ControlPlaneEtcd.Flag} named: to change them, set that flag";
 
@@ -68,7 +70,11 @@ public sealed record ConfigurationChange(ClusterConfiguration? File, IReadOnlyLi
     internal ClusterConfiguration Changeable(ClusterConfiguration current)
     {
         var wanted = Arguments.Aggregate(File is null ? current : WithFile(current, File), With);
-        return wanted with { KubernetesVersion = KubernetesVersion ?? wanted.KubernetesVersion };
+        return wanted with
+        {
+            KubernetesVersion = KubernetesVersion ?? wanted.KubernetesVersion,
+            FormerIssuers = ServiceAccountIssuers.FormerOf(current, wanted),
+        };
     }
 
     private ClusterConfiguration WithFile(ClusterConfiguration current, ClusterConfiguration file)

@@ -7,16 +7,13 @@ using Ballast.ComponentBase.Linux;
 namespace Ballast.Admin.Upgrades;
 
 /// <summary>
-/// A host's daemon as it ran before an upgrade, kept beside the old manifests while that upgrade is unfinished. Its unit or script is kept
-/// word for word: this build cannot know how the old one is to be started.
+/// A host's daemon as it ran before a change, kept in the <see cref="ChangeJournal"/>. Its unit or script is kept word for
+/// word: this build cannot know how the old one is to be started.
 /// </summary>
 /// <param name="target">The daemon as the upgrade wants it.</param>
 internal sealed class DaemonBackup(HostPaths paths, Daemon target)
 {
-    /// <summary>Whether an upgrade has begun on the host, and was neither finished nor undone.</summary>
-    public bool Exists => File.Exists(Location);
-
-    private string Location => Path.Combine(new ManifestBackups(paths).Folder, target.Name + ".json");
+    private string Location => new ChangeJournal(paths).RecordOf(target.Name);
 
     /// <param name="running">The daemon's command now; empty if it does not run.</param>
     public void Keep(IReadOnlyList<string> running) =>
@@ -59,8 +56,6 @@ internal sealed class DaemonBackup(HostPaths paths, Daemon target)
             throw new ClusterException($"{Location} is damaged: {damaged.Message}");
         }
     }
-
-    public void Delete() => AtomicFile.Delete(Location);
 
     /// <summary>Null if the file has been written anew for another program, which is not the one to go back to.</summary>
     private string? DefinitionOf(Daemon? daemon, IReadOnlyList<string> running) =>

@@ -20,6 +20,9 @@ public sealed class EtcdHostUpgrade(HostPaths paths, string program, ISteps step
     /// <inheritdoc cref="ClusterUpgrade.Patches"/>
     public HostPatches? Patches { get; init; }
 
+    /// <inheritdoc cref="TurnOptions.AwaitsConfirmation"/>
+    public bool AwaitsConfirmation { get; init; }
+
     /// <exception cref="ClusterException">The host has an etcd that its member must not run.</exception>
     public async Task<IReadOnlyList<ComponentChange>> PlanAsync(CancellationToken cancel)
     {
@@ -39,11 +42,15 @@ public sealed class EtcdHostUpgrade(HostPaths paths, string program, ISteps step
         var etcd = new EtcdUpgrade(scope, steps, time);
         await etcd.CheckAsync([host], cancel);
         await new UpgradePreflight(Cluster(), program).RequireAsync(host, cancel);
+        new BreakingChanges(target.Spec()).Refuse();
         var isChanged = await new HostUpgrade(target, scope, api: null, steps, time).RunAsync(cancel) | await etcd.RunAsync(host, cancel);
-        if (Wanted is not null)
-            AtomicFile.Write(paths.EtcdHostConfiguration, Wanted.Render(), AtomicFile.Secret);
+        if (Wanted is not null && !AwaitsConfirmation)
+            StoreOn(paths, Wanted);
         return isChanged;
     }
+
+    public static void StoreOn(HostPaths paths, ClusterConfiguration cluster) =>
+        AtomicFile.Write(paths.EtcdHostConfiguration, cluster.Render(), AtomicFile.Secret);
 
     public static ClusterConfiguration StoredOn(HostPaths paths) =>
         ClusterConfiguration.Parse(File.ReadAllText(paths.EtcdHostConfiguration), paths.EtcdHostConfiguration);
@@ -73,6 +80,9 @@ public sealed class EtcdHostUpgrade(HostPaths paths, string program, ISteps step
     private HostTarget Target()
     {
         var host = HostIdentity.Read(paths);
-        return new(host, () => HostSpec.Read(Cluster(), host, program).With(Patches), KubeletDaemon.Kept(paths, program), IsNode: false);
+        return new(host, () => HostSpec.Read(Cluster(), host, program).With(Patches), KubeletDaemon.Kept(paths, program), IsNode: false)
+        {
+            Turn = new() { AwaitsConfirmation = AwaitsConfirmation },
+        };
     }
 }

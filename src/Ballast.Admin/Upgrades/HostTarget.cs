@@ -16,9 +16,6 @@ internal sealed record HostTarget(Host Host, Func<HostSpec> Spec, Daemon Daemon,
     /// <summary>What the kubelet will report. It follows the API servers without a restart.</summary>
     public string KubeletVersion { get; init; } = KubernetesVersion.Unstated.GitVersion;
 
-    /// <summary>False leaves the pods running on their nodes.</summary>
-    public bool Drains { get; init; } = true;
-
     public TurnOptions Turn { get; init; } = new();
 
     /// <summary>Every component, including unchanged ones.</summary>
@@ -34,7 +31,10 @@ internal sealed record HostTarget(Host Host, Func<HostSpec> Spec, Daemon Daemon,
         running switch
         {
             [] => [new(ChangeKind.Setting, "it is not running") { Component = daemon.Name }],
-            [var program, ..] when program != daemon.Command[0] => [new(ChangeKind.Program, $"program {program} → {daemon.Command[0]}")],
+            [var program, ..] when program != daemon.Command[0] =>
+            [
+                new(ChangeKind.Program, $"program {program} → {daemon.Command[0]}") { Component = daemon.Name },
+            ],
             // A load balancer discovers its backends; those on its command line are only seeds.
             _ when daemon.Name == "kubelet" && !running.SequenceEqual(daemon.Command) =>
             [

@@ -14,13 +14,12 @@ public sealed class KubeletChange(HostSpec wanted, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
-    /// <summary>A process's start is known only roughly.</summary>
-    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
-
     private readonly HostPaths _paths = wanted.Host.Paths;
 
     /// <summary>An administrator's kubeconfig to use in place of the host's own, for a host of <c>up</c>.</summary>
     public string? Kubeconfig { get; init; }
+
+    private UnconfirmedChange Change => new(wanted.Host, wanted.Kubelet!, time);
 
     private List<RenderedFile> Files => [.. new HostRenderer(wanted).KubeletFiles()];
 
@@ -52,46 +51,57 @@ public sealed class KubeletChange(HostSpec wanted, TimeProvider time)
             .SelectMany(file => HostDifference.Of(file, wanted.State))
             .Where(change => change.Remedy == Remedy.RestartKubelet)
             .ToList();
-        return changes is [] && File.GetLastWriteTimeUtc(_paths.KubeletConfig) > KubeletDaemon.ProcessOn(_paths)?.StartedAt() + Tolerance
-            ? [new(ChangeKind.KubeletSetting, "it has not read its configuration yet")]
+        return changes is [] && KubeletDaemon.HasUnreadConfiguration(_paths)
+            ? [new(ChangeKind.KubeletSetting, "it has not read its configuration yet") { Component = "kubelet" }]
             : changes;
     }
 
+    /// <summary>The change then waits in the host's journal, for <see cref="ConfirmAsync"/> or an undo.</summary>
     /// <exception cref="ClusterException">The kubelet did not become healthy; it has its old settings back.</exception>
-    public async Task RunAsync(CancellationToken cancel)
+    public async Task RunAsync(ISteps steps, CancellationToken cancel)
     {
         using var held = HostLock.Take(_paths);
-        var (old, files) = (
-            KubeletDaemon.Kept(_paths, wanted.Program!),
-            Files.ConvertAll(file => file with { Text = File.ReadAllText(file.Path) })
-        );
+        if (Plan().Count > 0)
+            await RestartAsync(steps, cancel);
+    }
 
-        try
-        {
-            await RestartAsync(wanted.Kubelet!, Files, cancel);
-        }
-        catch (ClusterException failed)
-        {
-            await RestartAsync(old, files, cancel);
-            throw new ClusterException($"{failed.Message}; it has its old settings back, and is healthy again");
-        }
-        // Last, so that no node joins with settings that were rolled back.
+    /// <summary>Only now are the settings stored, so that no node joins with some that were rolled back.</summary>
+    public async Task ConfirmAsync(CancellationToken cancel)
+    {
+        using var held = HostLock.Take(_paths);
         if (HostIdentity.IsControlPlane(_paths))
         {
             using var admin = ClientFactory.Create(Kubeconfig ?? _paths.Kubeconfig("admin.conf"), "ballast");
             await StoreAsync(admin, cancel);
         }
+        Change.Confirm();
     }
 
-    private async Task RestartAsync(Daemon kubelet, List<RenderedFile> files, CancellationToken cancel)
+    private async Task RestartAsync(ISteps steps, CancellationToken cancel)
     {
-        files.ForEach(file => file.Write());
-        await kubelet.RestartAsync(_paths, time, cancel);
+        var change = Change;
+        change.Begin();
+        try
+        {
+            foreach (var file in Files.Where(file => file.Text != File.ReadAllText(file.Path)))
+                change.Journal.Write(file.Path, file.Text, file.Mode, isWorking: false);
+            await wanted.Kubelet!.RestartAsync(_paths, time, cancel);
+            await AwaitHealthAsync(cancel);
+        }
+        catch (ClusterException failed)
+        {
+            var undone = await change.PutBackAsync(RolloutScope.OfHostAlone(wanted.Host, time), steps, cancel);
+            if ((undone.ManifestError ?? await ChangeFailure.OfAsync(() => AwaitHealthAsync(cancel), cancel)) is { } error)
+                throw new ClusterException($"{failed.Message}; it is not well with its old settings either: {error}");
+            change.Journal.Close();
+            throw new ClusterException($"{failed.Message}; it has its old settings back, and is healthy again");
+        }
+    }
+
+    private async Task AwaitHealthAsync(CancellationToken cancel)
+    {
         using var api = ClientFactory.Create(Kubeconfig ?? _paths.Kubeconfig("kubelet.conf"), "ballast");
-        await new KubeletHealth(wanted.Host, api, time).WaitAsync(
-            Timeout,
-            wanted.Cluster.PodNetworkDisabled ? TimeSpan.Zero : Timeout / 3,
-            cancel
-        );
+        var networkTimeout = wanted.Cluster.PodNetworkDisabled ? TimeSpan.Zero : Timeout / 3;
+        await new KubeletHealth(wanted.Host, api, time).WaitAsync(Timeout, networkTimeout, cancel);
     }
 }

@@ -13,7 +13,7 @@ public sealed class QuickBuildUpgrade(IHostSet hostSet, string program, ISteps s
     {
         if (!hostSet.Hosts.SelectMany(host => new HostProcesses(host.Host.Paths).List()).Any(IsQuick))
             return true;
-        var upgrade = new ClusterUpgrade(hostSet, program, steps, time) { Drains = false };
+        var upgrade = new ClusterUpgrade(hostSet, program, steps, time) { Turn = new() { Drains = false } };
         if (IsQuick(program) || !(await upgrade.PlanAsync(ConfigurationChange.None, cancel)).All(KeepsAllButProgram))
             return false;
         steps.Warn("this cluster runs the quick build, so its components first restart with the precompiled one");

@@ -6,20 +6,8 @@ using Ballast.Apply.Facts;
 
 namespace Ballast.Apply.AddOns;
 
-/// <summary>How to reach a cluster's hosts, and its API from this machine.</summary>
-internal interface IClusterAccess
-{
-    /// <summary>That of the control plane that acts for the cluster.</summary>
-    IAgent ControlPlane { get; }
-
-    IAgent this[string host] { get; }
-
-    /// <summary>The path of an administrator's kubeconfig that works on this machine.</summary>
-    Task<string> KubeconfigAsync(CancellationToken cancel);
-}
-
 /// <summary>Compares the nodes' images, the cluster's releases and its manifests' objects with the file, and changes nothing.</summary>
-internal sealed class AddOnSurveyor(AddOnSet addOns, IClusterAccess cluster)
+internal sealed class AddOnSurveyor(AddOnSet addOns, HostAgents cluster)
 {
     public async Task<Survey> RunAsync(Survey survey, IApplyProgress progress, CancellationToken cancel)
     {

@@ -9,6 +9,8 @@ namespace Ballast.Apply.Agent;
 /// <summary>Waits until this control plane's <c>status</c> gives a verdict on a host. It answers what speaks against it.</summary>
 internal sealed record AwaitHost(string Address, HostVerdict Verdict, TimeSpan Timeout) : Request<string>
 {
+    internal override bool WaitsForOthers => false;
+
     protected override async Task<string> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         var reader = new StatusReader(new MachineHostSet(agent.Paths, agent.Program, agent.Time).StatusSource, agent.Time);

@@ -9,6 +9,7 @@ using Ballast.Admin.Phases.Preflight;
 using Ballast.Admin.Pki;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Setup.Rendering;
+using Ballast.Admin.Status;
 using Ballast.Admin.Upgrades;
 using Ballast.Apply.Facts;
 using Ballast.ComponentBase.PodEncryption;
@@ -56,9 +57,17 @@ internal sealed record CompareHost(HostDocuments Documents, HostFacts Facts, str
             facts = facts.With((await WireGuardCheck.FindAsync(cancel)).Select(finding => finding.Ignoring(Documents.Entry.IgnoredChecks)));
         if (wanted.Components.Contains("etcd") && wanted.Components.All(wanted.State.Manifests.ContainsKey))
             facts = await WithEtcdVersionAsync(facts, host, time, cancel);
-        return facts.Needing(Remedy.Upgrade) is []
-            ? facts
-            : facts.With(await new UpgradePreflight(wanted.Cluster, Program).FindAsync(host, cancel));
+        var breaking = new BreakingChanges(wanted) { HasPeers = Documents.HasPeers, IsCordoned = Documents.IsCordoned };
+        if (facts.Has(ChangeKind.KubeletSetting) && breaking.FindInKubelet() is [_, ..] refusals)
+        {
+            var blocked = refusals.Select(refusal => new HostChange(ChangeKind.Blocked, $"its kubelet keeps its settings: {refusal}"));
+            facts = facts with { Changes = [.. facts.Changes.Where(change => change.Kind != ChangeKind.KubeletSetting), .. blocked] };
+        }
+        if (facts.Needing(Remedy.Upgrade) is [])
+            return facts;
+        facts = facts with { Problems = [.. facts.Problems, .. breaking.Find()] };
+        facts = facts with { Unready = await new ComponentReadiness("", time).UnreadyOnAsync(host.Name, host.Paths, cancel) };
+        return facts.With(await new UpgradePreflight(wanted.Cluster, Program).FindAsync(host, cancel));
     }
 
     private async Task<HostFacts> WithEndpointAsync(HostFacts facts, HostEndpoint host, HostPaths paths, CancellationToken cancel)

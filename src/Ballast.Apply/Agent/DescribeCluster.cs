@@ -90,6 +90,7 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
             return facts with
             {
                 HasOtherConfiguration = ConfigurationChange.OfClusterFile(wanted).Changes(current),
+                UntrustedIssuer = ServiceAccountIssuers.Untrusted(current, wanted),
                 Staying = [.. ConfigurationChange.OfClusterFile(AddonPhase.Without(SkipPhases, wanted)).Staying(current)],
             };
         }
@@ -148,7 +149,12 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
         CancellationToken cancel
     )
     {
-        var facts = host.Node! with { LocalVolumes = NodeData.LocalVolumes(node, volumes) };
+        var facts = host.Node! with
+        {
+            IsCordoned = node.Spec?.Unschedulable == true,
+            BadConditions = TurnWatch.BadConditionsOf(node),
+            LocalVolumes = NodeData.LocalVolumes(node, volumes),
+        };
         if (facts.IsAlive)
             return host with { Node = facts };
         var pods = await api.Resources<V1Pod>().ListAsync(new(FieldSelector: $"spec.nodeName={host.Name}"), cancel);

@@ -1,12 +1,9 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
 using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.AddOns;
-using Ballast.Apply.Revocations;
 using Ballast.Client;
 using Ballast.Etcd;
 using k8s.Autorest;
@@ -22,10 +19,14 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
 {
     public const string Command = "apply-agent";
 
-    /// <summary>Released builds say it in these words.</summary>
-    internal const string UnknownRequest = "only ballast apply of the same build can use this command";
-
     private static readonly TimeSpan UntilOthersAreDone = TimeSpan.FromMinutes(2);
+
+    /// <summary>Empty for an agent that only answers over SSH.</summary>
+    public string Name { get; init; } = "";
+
+    public bool IsControlPlane => HostIdentity.IsControlPlane(paths);
+
+    public string AuthoritiesRoot { get; init; } = paths.Root;
 
     public HostPaths Paths => paths;
 
@@ -53,7 +54,11 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
         }
         catch (Exception other) when (other is JsonException or NotSupportedException)
         {
-            throw new ClusterException(UnknownRequest, 2);
+            // Releases up to 0.12.0 go by these very words.
+            throw new ClusterException("only ballast apply of the same build can use this command", 2)
+            {
+                Code = MessageCodes.UnknownRequest,
+            };
         }
     }
 
@@ -101,91 +106,4 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
     /// <summary>It leads past the endpoint, where the host has a way of its own.</summary>
     internal string DirectKubeconfig =>
         Kubeconfig ?? paths.Kubeconfig(File.Exists(paths.Kubeconfig("super-admin.conf")) ? "super-admin.conf" : "admin.conf");
-}
-
-[JsonDerivedType(typeof(InspectHost), nameof(InspectHost))]
-[JsonDerivedType(typeof(HoldPorts), nameof(HoldPorts))]
-[JsonDerivedType(typeof(TryPorts), nameof(TryPorts))]
-[JsonDerivedType(typeof(DescribeCluster), nameof(DescribeCluster))]
-[JsonDerivedType(typeof(InviteHosts), nameof(InviteHosts))]
-[JsonDerivedType(typeof(RevokeToken), nameof(RevokeToken))]
-[JsonDerivedType(typeof(IssueKubeconfig), nameof(IssueKubeconfig))]
-[JsonDerivedType(typeof(ListHeldCertificates), nameof(ListHeldCertificates))]
-[JsonDerivedType(typeof(ListRecordedCertificates), nameof(ListRecordedCertificates))]
-[JsonDerivedType(typeof(ListAccess), nameof(ListAccess))]
-[JsonDerivedType(typeof(RenewCertificates), nameof(RenewCertificates))]
-[JsonDerivedType(typeof(AddRevocations), nameof(AddRevocations))]
-[JsonDerivedType(typeof(RevokeFormerNode), nameof(RevokeFormerNode))]
-[JsonDerivedType(typeof(AwaitRevocations), nameof(AwaitRevocations))]
-[JsonDerivedType(typeof(CheckTurn), nameof(CheckTurn))]
-[JsonDerivedType(typeof(DrainNode), nameof(DrainNode))]
-[JsonDerivedType(typeof(ResetHost), nameof(ResetHost))]
-[JsonDerivedType(typeof(ForgetHost), nameof(ForgetHost))]
-[JsonDerivedType(typeof(AddEtcdMember), nameof(AddEtcdMember))]
-[JsonDerivedType(typeof(RemoveEtcdMember), nameof(RemoveEtcdMember))]
-[JsonDerivedType(typeof(UseEtcdMembers), nameof(UseEtcdMembers))]
-[JsonDerivedType(typeof(StoreEtcdMembers), nameof(StoreEtcdMembers))]
-[JsonDerivedType(typeof(ReadEtcdKey), nameof(ReadEtcdKey))]
-[JsonDerivedType(typeof(WriteEtcdKey), nameof(WriteEtcdKey))]
-[JsonDerivedType(typeof(LabelNodes), nameof(LabelNodes))]
-[JsonDerivedType(typeof(RecordNodeAddresses), nameof(RecordNodeAddresses))]
-[JsonDerivedType(typeof(VerifyKubelets), nameof(VerifyKubelets))]
-[JsonDerivedType(typeof(StoreEndpoints), nameof(StoreEndpoints))]
-[JsonDerivedType(typeof(UpdateEndpoint), nameof(UpdateEndpoint))]
-[JsonDerivedType(typeof(ConfigureBgp), nameof(ConfigureBgp))]
-[JsonDerivedType(typeof(StoreBgp), nameof(StoreBgp))]
-[JsonDerivedType(typeof(SwitchWireGuard), nameof(SwitchWireGuard))]
-[JsonDerivedType(typeof(CompareHost), nameof(CompareHost))]
-[JsonDerivedType(typeof(ChangeHost), nameof(ChangeHost))]
-[JsonDerivedType(typeof(MoveHost), nameof(MoveHost))]
-[JsonDerivedType(typeof(DescribeKeys), nameof(DescribeKeys))]
-[JsonDerivedType(typeof(ReadSharedKeys), nameof(ReadSharedKeys))]
-[JsonDerivedType(typeof(TakeSharedKeys), nameof(TakeSharedKeys))]
-[JsonDerivedType(typeof(CopyFiles), nameof(CopyFiles))]
-[JsonDerivedType(typeof(RecordApply), nameof(RecordApply))]
-[JsonDerivedType(typeof(ScheduleBackups), nameof(ScheduleBackups))]
-[JsonDerivedType(typeof(AwaitBackup), nameof(AwaitBackup))]
-[JsonDerivedType(typeof(ConfigureMonitor), nameof(ConfigureMonitor))]
-[JsonDerivedType(typeof(CheckAlertmanager), nameof(CheckAlertmanager))]
-[JsonDerivedType(typeof(TrustMonitors), nameof(TrustMonitors))]
-[JsonDerivedType(typeof(AwaitScrapes), nameof(AwaitScrapes))]
-[JsonDerivedType(typeof(CheckEndpoint), nameof(CheckEndpoint))]
-[JsonDerivedType(typeof(AdoptRestored), nameof(AdoptRestored))]
-[JsonDerivedType(typeof(DescribeStore), nameof(DescribeStore))]
-[JsonDerivedType(typeof(CheckChangeLock), nameof(CheckChangeLock))]
-[JsonDerivedType(typeof(HoldControlPlane), nameof(HoldControlPlane))]
-[JsonDerivedType(typeof(StartControlPlane), nameof(StartControlPlane))]
-[JsonDerivedType(typeof(AwaitControlPlane), nameof(AwaitControlPlane))]
-[JsonDerivedType(typeof(ReleaseControlPlane), nameof(ReleaseControlPlane))]
-[JsonDerivedType(typeof(FetchSnapshot), nameof(FetchSnapshot))]
-[JsonDerivedType(typeof(BeginQuarantine), nameof(BeginQuarantine))]
-[JsonDerivedType(typeof(ApplyManifests), nameof(ApplyManifests))]
-[JsonDerivedType(typeof(ListImageArchives), nameof(ListImageArchives))]
-[JsonDerivedType(typeof(ListReleases), nameof(ListReleases))]
-[JsonDerivedType(typeof(AwaitIngress), nameof(AwaitIngress))]
-[JsonDerivedType(typeof(AwaitPackages), nameof(AwaitPackages))]
-[JsonDerivedType(typeof(ListUpdates), nameof(ListUpdates))]
-[JsonDerivedType(typeof(InstallUpdates), nameof(InstallUpdates))]
-[JsonDerivedType(typeof(SilenceHost), nameof(SilenceHost))]
-[JsonDerivedType(typeof(AwaitHost), nameof(AwaitHost))]
-[JsonDerivedType(typeof(AwaitHealth), nameof(AwaitHealth))]
-internal abstract record Request
-{
-    /// <summary>For how long the user lets it wait, beside the usual limit for its work.</summary>
-    internal virtual TimeSpan Waits => TimeSpan.Zero;
-
-    internal abstract JsonTypeInfo AnswerType { get; }
-
-    internal abstract Task<object> AnswerAsync(HostAgent agent, CancellationToken cancel);
-}
-
-/// <summary>A piece of work for a <see cref="HostAgent"/>. Each is safe to repeat.</summary>
-internal abstract record Request<TAnswer> : Request
-    where TAnswer : notnull
-{
-    internal sealed override JsonTypeInfo AnswerType => JsonCodec.Default.TypeInfo<TAnswer>();
-
-    internal sealed override async Task<object> AnswerAsync(HostAgent agent, CancellationToken cancel) => await RunAsync(agent, cancel);
-
-    protected abstract Task<TAnswer> RunAsync(HostAgent agent, CancellationToken cancel);
 }

@@ -28,6 +28,12 @@ internal sealed record HostDocuments(
 
     public IReadOnlyList<string> SkipPhases { get; init; } = [];
 
+    /// <inheritdoc cref="BreakingChanges.HasPeers"/>
+    public bool HasPeers { get; init; }
+
+    /// <inheritdoc cref="BreakingChanges.IsCordoned"/>
+    public bool IsCordoned { get; init; }
+
     /// <param name="name">The one that it has joined with.</param>
     public static HostDocuments Of(ClusterFile file, ClusterFileHost host, string name, ClusterFacts? cluster) =>
         new(
@@ -43,6 +49,8 @@ internal sealed record HostDocuments(
             Patches = (file.SettingsOf(host).Patches?.Files ?? []).ToDictionary(),
             StoredKubelet = cluster?.StoredKubelet,
             SkipPhases = file.SkipPhases,
+            HasPeers = file.ControlPlanes.Skip(1).Any(),
+            IsCordoned = cluster?.Hosts.Any(known => known.Name == name && known.Node is { IsCordoned: true, IsUpgrading: false }) == true,
         };
 
     public HostComparison On(HostAgent agent) => On(agent.Paths, HostState.Read(agent.Paths), agent.Program, agent.Time);

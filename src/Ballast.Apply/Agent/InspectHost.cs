@@ -10,6 +10,7 @@ using Ballast.Admin.Setup;
 using Ballast.Admin.Setup.Rendering;
 using Ballast.Admin.Status;
 using Ballast.Admin.Tokens;
+using Ballast.Admin.Upgrades;
 using Ballast.Apply.Facts;
 using Ballast.Monitoring.Prometheus;
 
@@ -87,8 +88,10 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
     private async Task<HostFacts> JoinedAsync(HostFacts facts, Host host, HostAgent agent, CancellationToken cancel)
     {
         var move = new HostMove(host, agent.Steps, agent.Time);
+        var change = move.Former is [] ? UnconfirmedChange.On(host.Paths, Program, agent.Time) : null;
         return facts with
         {
+            Unconfirmed = change is null ? null : await change.DescribeAsync(cancel),
             Move = move.Former is [] ? null : new(move.Former, await move.ObstacleAsync(cancel)),
             KnownServers = Entry.Role == ClusterFileRole.Worker ? await KnownServers.OnAsync(host, cancel) : null,
             ApiPort = ApiServerPort.On(host.Paths),

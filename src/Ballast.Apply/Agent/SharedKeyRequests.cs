@@ -25,6 +25,8 @@ internal sealed record TakeSharedKeys(Dictionary<string, string> Files) : Reques
 /// </summary>
 internal sealed record DescribeKeys : Request<SharedKeys[]>
 {
+    internal override bool WaitsForOthers => false;
+
     protected override Task<SharedKeys[]> RunAsync(HostAgent agent, CancellationToken cancel) =>
         Task.FromResult<SharedKeys[]>(SharedKeys.Of(HostIdentity.Read(agent.Paths).Name, agent.Paths) is { } keys ? [keys] : []);
 }

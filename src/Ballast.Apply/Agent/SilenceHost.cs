@@ -7,6 +7,8 @@ namespace Ballast.Apply.Agent;
 /// <param name="Duration">Null to end the silences.</param>
 internal sealed record SilenceHost(SilencedHost Host, TimeSpan? Duration) : Request<bool>
 {
+    internal override bool WaitsForOthers => false;
+
     protected override async Task<bool> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         var silences = new HostSilences(agent.Paths, HostIdentity.Read(agent.Paths).Address, agent.Time);

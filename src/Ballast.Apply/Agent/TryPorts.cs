@@ -51,6 +51,8 @@ internal sealed record HoldPorts(IReadOnlyList<HostPort> Ports, string Marker) :
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(50);
 
+    internal override bool WaitsForOthers => false;
+
     /// <summary>In case the caller is gone, and the connection does not say so.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(2);
 

@@ -35,6 +35,9 @@ internal sealed record ClusterFacts
     /// <summary>Whether the file's flags differ from those that the cluster has stored.</summary>
     public bool HasOtherConfiguration { get; init; }
 
+    /// <summary>The file's issuer of service account tokens, if the API servers do not accept that yet.</summary>
+    public string? UntrustedIssuer { get; init; }
+
     /// <summary>Whether its <c>bgp</c> differs from the file's.</summary>
     public bool HasOtherBgp { get; init; }
 
@@ -82,6 +85,11 @@ internal sealed record KnownHost(string Name, string Address, ClusterFileRole Ro
 /// <param name="Managed">Those of its labels and taints that came from the file.</param>
 internal sealed record NodeFacts(bool IsAlive, bool IsUpgrading, NodeMetadata Metadata, NodeMetadata Managed)
 {
+    public bool IsCordoned { get; init; }
+
+    /// <summary>The types of its conditions that are bad.</summary>
+    public IReadOnlyList<string> BadConditions { get; init; } = [];
+
     /// <summary>The volumes that only it can reach.</summary>
     public IReadOnlyList<string> LocalVolumes { get; init; } = [];
 

@@ -5,6 +5,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Moves;
 using Ballast.Admin.Phases.Preflight;
 using Ballast.Admin.Status;
+using Ballast.Admin.Upgrades;
 
 namespace Ballast.Apply.Facts;
 
@@ -37,6 +38,12 @@ internal sealed record HostFacts
 
     /// <summary>How it differs from what this build renders for it.</summary>
     public IReadOnlyList<HostChange> Changes { get; init; } = [];
+
+    /// <summary>Null unless a change of it was interrupted.</summary>
+    public UnconfirmedFacts? Unconfirmed { get; init; }
+
+    /// <summary>The static pods that fail their probes. They are asked only if the host needs an upgrade.</summary>
+    public IReadOnlyList<string> Unready { get; init; } = [];
 
     /// <summary>The new minor version of etcd that is installed, and that its member would start with; null if there is none.</summary>
     public string? PendingEtcd { get; init; }

@@ -1,4 +1,6 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.Rollouts;
+using Ballast.Apply.Drains;
 
 namespace Ballast.Apply.Facts;
 
@@ -72,11 +74,18 @@ internal sealed record Survey(string Name, IReadOnlyList<SurveyedHost> Hosts)
 
     public bool HasHealthChecks { get; init; }
 
+    /// <summary>By node. They are looked up only if the plan may drain one.</summary>
+    public IReadOnlyList<DrainForecast> Drains { get; init; } = [];
+
+    /// <summary>For how long the first host of a change is watched.</summary>
+    public TimeSpan CanaryPeriod { get; init; }
+
     /// <summary>With what the file itself says, and no facts yet.</summary>
     public static Survey Of(ClusterFile file) =>
         new(file.Cluster.ClusterName, [])
         {
             Configuration = file.Cluster,
+            CanaryPeriod = TurnWatch.CanaryPeriod,
             HasHealthChecks = file.HealthChecks is not [],
             NamesBackups = file.Given.Contains("backups"),
             NamesChangeLog = file.Backups.NamesChangeLog,

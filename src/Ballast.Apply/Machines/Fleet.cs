@@ -1,6 +1,5 @@
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
-using Ballast.Apply.AddOns;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Operations;
 using Ballast.Apply.Ssh;
@@ -11,8 +10,8 @@ namespace Ballast.Apply.Machines;
 /// <param name="Error">Why it cannot be used; null if it can.</param>
 internal sealed record FleetHost(ClusterFileHost Entry, Machine Machine, Installation Installation, SshException? Error);
 
-/// <summary>The connections to all hosts.</summary>
-internal sealed class Fleet(Inputs inputs, IApplyProgress progress, TimeProvider time) : IClusterAccess, IAsyncDisposable
+/// <summary>The machines of one run: their connections, and this build on each.</summary>
+internal sealed class Fleet(Inputs inputs, IApplyProgress progress, TimeProvider time) : IAsyncDisposable
 {
     /// <summary>sshd on a jump host begins to refuse above ten connections that have not logged in yet.</summary>
     private const int ConnectingAtOnce = 8;
@@ -25,7 +24,13 @@ internal sealed class Fleet(Inputs inputs, IApplyProgress progress, TimeProvider
     public IReadOnlyList<FleetHost> Hosts { get; private set; } = [];
 
     /// <summary>The control plane that acts for the cluster.</summary>
-    public Machine? ControlPlane { get; set; }
+    public Machine? ControlPlane
+    {
+        get => (Machine?)Agents.Acting;
+        set => Agents.Acting = value;
+    }
+
+    public HostAgents Agents => field ??= new(() => _all.Select(host => host.Machine)) { KubeconfigAsync = KubeconfigAsync };
 
     public IEnumerable<Machine> ControlPlanesByAddress =>
         Hosts
@@ -34,10 +39,6 @@ internal sealed class Fleet(Inputs inputs, IApplyProgress progress, TimeProvider
             .Select(host => host.Machine);
 
     public FleetHost this[string name] => _all.First(host => host.Machine.Name == name);
-
-    IAgent IClusterAccess.ControlPlane => ControlPlane!;
-
-    IAgent IClusterAccess.this[string host] => this[host].Machine;
 
     public async Task<string> KubeconfigAsync(CancellationToken cancel) =>
         (_kubeconfig ??= await AdminKubeconfig.OpenAsync(_connections[0], time, cancel)).Path;

@@ -1,5 +1,6 @@
 using System.Text;
 using Ballast.Admin;
+using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
@@ -20,6 +21,13 @@ internal sealed class Machine(IHost host, Action<string, string> warn) : IAgent
 
     /// <summary>Its node's name, once that is known.</summary>
     public string Name { get; set; } = host.Name;
+
+    public bool IsControlPlane => ((SshHost)host).Entry.Role == ClusterFileRole.ControlPlane;
+
+    public string AuthoritiesRoot => host.Paths.Root;
+
+    /// <summary>Why it could not be connected; every request then fails at once with that. Null to connect anew.</summary>
+    public string? Unreachable { get; init; }
 
     /// <summary>Needs a host over SSH, as files and scripts do not.</summary>
     public HostBallast Ballast => field ??= new((SshHost)host, warning => warn(Name, warning));
@@ -48,7 +56,8 @@ internal sealed class Machine(IHost host, Action<string, string> warn) : IAgent
 
     /// <exception cref="ClusterException">The request has failed.</exception>
     public Task<TAnswer> AskAsync<TAnswer>(Request<TAnswer> request, CancellationToken cancel)
-        where TAnswer : notnull => Ballast.AskAsync(request, cancel);
+        where TAnswer : notnull =>
+        Unreachable is null ? Ballast.AskAsync(request, cancel) : Task.FromException<TAnswer>(new ClusterException(Unreachable));
 
     /// <returns>Its output.</returns>
     /// <exception cref="ClusterException">It has failed.</exception>

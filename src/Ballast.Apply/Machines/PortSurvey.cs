@@ -42,7 +42,7 @@ internal sealed class PortSurvey(ClusterFile file, Fleet fleet, int parallel)
     private async Task HoldAsync(SurveyedHost host, HostPort[] ports, CancellationToken cancel)
     {
         var machine = WayTo(host).Machine;
-        _holding[host.Address] = machine.Ballast.AskAsync(new HoldPorts(ports, _marker), cancel, inTurn: false);
+        _holding[host.Address] = machine.AskAsync(new HoldPorts(ports, _marker), cancel);
         await machine.ShellAsync(AwaitMarker, [_marker], cancel);
     }
 

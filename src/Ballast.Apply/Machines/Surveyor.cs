@@ -5,6 +5,7 @@ using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Agent;
+using Ballast.Apply.Drains;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
 using Ballast.Apply.Ssh;
@@ -27,7 +28,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
             Run = AppliedFile.Of(_file, inputs.Package.Version, time),
         };
         survey = await OfFileAsync(survey, $"Check {Fleet.Count(fleet.Hosts.Count)}", cancel);
-        return await new AddOnSurveyor(inputs.AddOns, fleet).RunAsync(survey, progress, cancel);
+        return await new AddOnSurveyor(inputs.AddOns, fleet.Agents).RunAsync(survey, progress, cancel);
     }
 
     /// <summary>
@@ -64,6 +65,7 @@ internal sealed class Surveyor(Inputs inputs, Fleet fleet, IApplyProgress progre
                     "",
                     "etcd is external, but not in the file: if Ballast has set it up, --prune=hosts moves it to the control planes"
                 );
+            survey = await DrainSurveyor.RunAsync(survey, fleet.Agents, cancel);
         });
         return survey;
     }

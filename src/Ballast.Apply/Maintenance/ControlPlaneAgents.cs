@@ -66,7 +66,7 @@ internal sealed class ControlPlaneAgents(Fleet fleet, Survey survey, IApplyProgr
         {
             try
             {
-                return await fleet[plane.Name].Machine.Ballast.AskAsync(request, cancel, inTurn: false);
+                return await fleet.Agents[plane.Name].AskAsync(request, cancel);
             }
             catch (Exception failed) when (failed is IOException or ClusterException)
             {

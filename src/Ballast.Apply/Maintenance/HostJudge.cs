@@ -29,7 +29,7 @@ internal sealed class HostJudge(string address)
 
     /// <summary>This run is itself one of the problems of a status.</summary>
     private static IEnumerable<string> Causes(ClusterStatus status) =>
-        status.Problems.Where(problem => !problem.Contains("is not finished", StringComparison.Ordinal)).Take(3);
+        status.Problems.Except(status.Observed.Where(problem => problem.IsUnfinishedChange).Select(problem => problem.Sentence)).Take(3);
 
     private string? Illness(HostStatus host, ClusterStatus status) =>
         OfMember(status)

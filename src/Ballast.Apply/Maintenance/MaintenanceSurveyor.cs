@@ -4,11 +4,11 @@ using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Apply.Agent;
+using Ballast.Apply.Drains;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Machines;
 using Ballast.Apply.Plans;
 using Ballast.Client;
-using k8s.Models;
 
 namespace Ballast.Apply.Maintenance;
 
@@ -51,19 +51,11 @@ internal sealed class MaintenanceSurveyor(MaintenanceOptions options, Fleet flee
 
     private static async Task<IReadOnlyList<PinnedPod>> PinnedPodsAsync(ApiClient api, CancellationToken cancel)
     {
-        var nodes = (await api.Resources<V1Node>().ListAsync(ListScope.All, cancel)).Items.ToDictionary(node => node.Name());
-        var volumes = (await api.Resources<V1PersistentVolume>().ListAsync(ListScope.All, cancel))
-            .Items.Where(volume => volume.Spec.ClaimRef is not null)
-            .ToLookup(volume => (volume.Spec.ClaimRef.NamespaceProperty, volume.Spec.ClaimRef.Name));
-        var pods = await api.Resources<V1Pod>().ListAsync(new(FieldSelector: "status.phase!=Succeeded,status.phase!=Failed"), cancel);
+        var pods = await DrainedPods.ReadAsync(api, cancel);
         return
         [
-            .. from pod in pods.Items
-            where NodeDrain.Evicts(pod) && nodes.ContainsKey(pod.Spec.NodeName ?? "")
-            let claims = (pod.Spec.Volumes ?? []).Select(volume => volume.PersistentVolumeClaim?.ClaimName).OfType<string>()
-            where
-                NodeDrain.WouldBeLost(pod)
-                || NodeData.LocalVolumes(nodes[pod.Spec.NodeName], claims.SelectMany(claim => volumes[(pod.Namespace(), claim)])).Count > 0
+            .. from pod in pods.All
+            where NodeDrain.WouldBeLost(pod) || pods.HasLocalVolume(pod)
             select new PinnedPod(pod.Spec.NodeName, NodeDrain.NameOf(pod), HasController: !NodeDrain.WouldBeLost(pod)),
         ];
     }

@@ -37,16 +37,19 @@ public sealed class HostBallast(SshHost host, Action<string>? warn = null)
         OutputAsync(InTurn(arguments), cancel);
 
     /// <summary>Sends a request to the host's agent.</summary>
-    /// <param name="inTurn">False for a request that changes nothing, and has to go on while others are answered.</param>
-    internal async Task<T> AskAsync<T>(Request<T> request, CancellationToken cancel, bool inTurn = true)
+    internal async Task<T> AskAsync<T>(Request<T> request, CancellationToken cancel)
         where T : notnull
     {
-        var agent = inTurn ? InTurn([HostAgent.Command]) : new(Program, HostAgent.Command);
+        var agent = request.WaitsForOthers ? InTurn([HostAgent.Command]) : new(Program, HostAgent.Command);
         try
         {
             return JsonCodec.Default.Deserialize<T>(
                 await OutputAsync(agent with { Input = JsonCodec.Default.Serialize<Request>(request) }, cancel, request.Waits)
             )!;
+        }
+        catch (ClusterException unknown) when (OwnBuild is null && unknown.Code == MessageCodes.UnknownRequest)
+        {
+            throw new ClusterException($"{host.Name} has a build of Ballast that is too old for this: upgrade it with ballast apply");
         }
         catch (ClusterException failed) when (OwnBuild is null)
         {
@@ -160,8 +163,7 @@ public sealed class HostBallast(SshHost host, Action<string>? warn = null)
     internal ClusterException Failure(BallastReply reply) =>
         reply switch
         {
-            { Error: { } error }
-                when error.Code == MessageCodes.UnknownFlag || error.Text.StartsWith("unknown command", StringComparison.Ordinal) => new(
+            { Error: { } error } when error.Code is MessageCodes.UnknownFlag or MessageCodes.UnknownCommand => new(
                 $"{host.Name} has a build of Ballast that is too old for this"
             )
             {

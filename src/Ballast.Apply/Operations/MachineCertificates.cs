@@ -1,3 +1,4 @@
+using Ballast.Admin;
 using Ballast.Admin.Certificates;
 using Ballast.Apply.Ssh;
 
@@ -50,9 +51,10 @@ public static class MachineCertificates
                     return [];
                 var ballast = new HostBallast(host);
                 var result = await ballast.RunAsync(["certs", "renew", name, .. onlyDue ? ["--due"] : Array.Empty<string>()], token);
-                return result.ExitCode == 0
-                    ? [.. result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ')[^2])]
-                    : throw ballast.Failure(result);
+                if (result.ExitCode != 0)
+                    throw ballast.Failure(result);
+                var renewed = result.TextsOf(MessageCodes.CertificateRenewed);
+                return renewed.Length > 0 ? renewed : LegacyMessages.RenewedIn(result.Output);
             },
             cancel
         );

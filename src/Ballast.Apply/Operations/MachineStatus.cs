@@ -35,10 +35,8 @@ public sealed class MachineStatus(ClusterMachines machines)
             (host, token) => OutdatedAsync(host, status, token),
             cancel
         );
-        var unsaid = outdated
-            .Select(answer => answer.Problem ?? answer.Value)
-            .OfType<string>()
-            .Where(problem => !status.Problems.Any(said => said.EndsWith(problem, StringComparison.Ordinal)));
+        var said = answers.SelectMany(answer => answer.Value?.Problems ?? []);
+        var unsaid = outdated.Select(answer => answer.Problem ?? answer.Value).OfType<string>().Except(said);
         var keys = await KeysAsync(answers, cancel);
         return status with
         {
@@ -79,7 +77,7 @@ public sealed class MachineStatus(ClusterMachines machines)
     {
         var answers = await ClusterMachines.OnEachAsync(
             [.. asked.Where(answer => answer.Failure is not SshException).Select(answer => answer.Host).Where(IsControlPlane)],
-            (host, token) => new HostBallast(host).AskAsync(new DescribeKeys(), token, inTurn: false),
+            (host, token) => new HostBallast(host).AskAsync(new DescribeKeys(), token),
             cancel
         );
         return [.. answers.SelectMany(answer => answer.Value ?? [])];
@@ -114,7 +112,7 @@ public sealed class MachineStatus(ClusterMachines machines)
         var views = given.Where(answer => IsControlPlane(answer.Host)).ToList();
         var best = views
             .Select(view => view.Value!)
-            .MaxBy(status => (status.Budget.Summary == FailureBudget.OfTwoHistories, status.Budget.MayFail, -status.Problems.Count))
+            .MaxBy(status => (HasTwoHistories(status.Budget), status.Budget.MayFail, -status.Problems.Count))
             ?? throw HostAnswer.Failure("no control plane can tell", answers.Where(answer => IsControlPlane(answer.Host)));
         var seen = given
             .SelectMany(answer => answer.Value!.Problems, (answer, problem) => (answer.Host, Problem: problem))
@@ -146,7 +144,7 @@ public sealed class MachineStatus(ClusterMachines machines)
         var given = views
             .Select(view => view.Value)
             .OfType<Diagnosis>()
-            .OrderByDescending(view => (view.Budget?.Summary == FailureBudget.OfTwoHistories, view.Budget?.MayFail ?? -2))
+            .OrderByDescending(view => (HasTwoHistories(view.Budget), view.Budget?.MayFail ?? -2))
             .ToList();
         if (given.Count == 0)
             throw HostAnswer.Failure("no control plane can tell", views);
@@ -173,6 +171,9 @@ public sealed class MachineStatus(ClusterMachines machines)
         };
     }
 
+    private static bool HasTwoHistories(FailureBudget? budget) =>
+        budget is not null && (budget.HasTwoHistories || LegacyMessages.HasTwoHistories(budget));
+
     /// <summary>Its Node says otherwise for most of a minute.</summary>
     private static bool IsSilent(HostStatus host, ClusterStatus status, IEnumerable<HostAnswer<ClusterStatus>> answers) =>
         status.Etcd.Any(member => member.Name == host.Name && !member.Healthy)
@@ -182,7 +183,7 @@ public sealed class MachineStatus(ClusterMachines machines)
 
     /// <summary>Each control plane says that it could not see the others' files. Together, the hosts have seen all.</summary>
     private static Finding WithAllHostsAsked(Finding finding) =>
-        finding.Summary == Diagnosis.CertificatesElsewhere
+        finding.IsOfOtherHosts || LegacyMessages.IsOfOtherHosts(finding)
             ? new(Severity.Ok, "the certificates of every host were checked") { Check = finding.Check }
             : finding;
 

@@ -1,5 +1,6 @@
 using Ballast.Apply.Charts;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 using Ballast.Monitoring.Observations;
 
 namespace Ballast.Apply.Plans;
@@ -57,8 +58,12 @@ internal sealed class AddOnPlanner(Survey survey)
         select new PlanStep(
             host.Name,
             StepAction.LoadImages,
-            $"Load {string.Join(", ", missing.Select(image => Path.GetFileName(image.Path)))}"
-        );
+            $"Load {string.Join(", ", missing.Select(image => Path.GetFileName(image.Path)))}",
+            AddOnWork.LoadImagesAsync
+        )
+        {
+            Pace = Pace.Parallel,
+        };
 
     /// <summary>
     /// A chart may need a Secret of the manifests, and the manifests a kind of a chart, so those are applied twice. Releases go late,
@@ -76,21 +81,25 @@ internal sealed class AddOnPlanner(Survey survey)
         var last = leaving.Count > 0 ? _facts.PrunedLast : [];
         var (manifests, changes) = (Manifests(last), With(ReleaseChange.Install, ReleaseChange.Upgrade).ToList());
         if (manifests is not null && changes.Count > 0)
-            yield return new("", StepAction.PrepareCharts, "Apply those of the manifests that need no chart");
+            yield return new("", StepAction.PrepareCharts, "Apply those of the manifests that need no chart", AddOnWork.PrepareChartsAsync);
         foreach (var facts in changes)
             yield return Step(facts, StepAction.Chart, $"{facts.Change} the release {facts.Release}: {facts.Detail}");
         if (manifests is not null)
-            yield return new("", StepAction.Manifests, manifests) { IsBeforeUninstalls = leaving.Count > 0 };
+            yield return new("", StepAction.Manifests, manifests, AddOnWork.Manifests(isBeforeUninstalls: leaving.Count > 0));
         foreach (var facts in leaving)
             yield return Step(facts, StepAction.RemoveChart, $"Uninstall the release {facts.Release}");
         if (last.Count > 0)
-            yield return new("", StepAction.Manifests, $"Apply the manifests: {string.Join(", ", last)}");
+            yield return new(
+                "",
+                StepAction.Manifests,
+                $"Apply the manifests: {string.Join(", ", last)}",
+                AddOnWork.Manifests(isBeforeUninstalls: false)
+            );
     }
 
     private static PlanStep Step(ReleaseFacts facts, StepAction action, string description) =>
-        new("", action, description + Consequences(facts))
+        new("", action, description + Consequences(facts), AddOnWork.Release(facts))
         {
-            Release = facts,
             Diff =
             [
                 .. facts

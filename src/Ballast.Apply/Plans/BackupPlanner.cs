@@ -1,7 +1,10 @@
+using System.Security.Cryptography;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Pki;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 
 namespace Ballast.Apply.Plans;
 
@@ -58,7 +61,18 @@ internal sealed class BackupPlanner(Survey survey)
             ? $"Take backups at \"{settings.Schedule}\" (UTC) into {settings.Target}"
                 + (settings.ChangeLog is null ? "" : ", with the change log")
             : "Stop taking backups";
-        return differing.Select(host => new PlanStep(host.Name, StepAction.Backups, description));
+        if (wanted is { Key: null })
+            wanted = wanted with { Key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) };
+        return differing.Select(
+            (host, i) =>
+                new PlanStep(host.Name, StepAction.Backups, description, Ask.Host(host.Name, new ScheduleBackups(wanted)))
+                {
+                    Effect = host.Facts!.Backups is null ? StepEffect.None : StepEffect.Restarting(BackupSettings.Component),
+                    // The first goes alone: it writes the schedule into the cluster, and a run that is killed finds the key there.
+                    Batch = i == 0 ? "first" : null,
+                    Pace = Pace.AllServers,
+                }
+        );
     }
 
     private static bool Changes(BackupSetup? present, BackupSetup? wanted) =>

@@ -1,5 +1,9 @@
+using Ballast.Admin.Bird;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.LoadBalancers;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 
 namespace Ballast.Apply.Plans;
 
@@ -24,17 +28,26 @@ internal sealed class BgpPlanner(Survey survey, IReadOnlyList<SurveyedHost> runn
     {
         if (!IsInFile && WhyKept() is not null)
             yield break;
+        var file = ClusterDocuments.Of(survey.Configuration);
         foreach (var host in _differing.Except(Spared).OrderBy(host => host.Role == ClusterFileRole.Worker))
             yield return new(
                 host.Name,
                 StepAction.ConfigureBgp,
-                host.Facts!.Bgp!.IsWanted ? "Configure BIRD, and wait for its peers" : "Stop BIRD"
+                host.Facts!.Bgp!.IsWanted ? "Configure BIRD, and wait for its peers" : "Stop BIRD",
+                Turn.Of(Ask.Host(host.Name, new ConfigureBgp(file, host.Zone)))
             )
             {
+                Effect = StepEffect.Restarting(HostBird.Component, HostBalancer.Component),
+                Pace = host.Role == ClusterFileRole.Worker ? Pace.Parallel : Pace.OneAtATime,
                 Batch = $"{host.Role}",
             };
         if (IsStale)
-            yield return new("", StepAction.StoreBgp, IsInFile ? "Store the file's bgp" : "Remove bgp");
+            yield return new(
+                "",
+                StepAction.StoreBgp,
+                IsInFile ? "Store the file's bgp" : "Remove bgp",
+                Ask.ControlPlane(new StoreBgp(file))
+            );
     }
 
     public IEnumerable<string> Warnings()

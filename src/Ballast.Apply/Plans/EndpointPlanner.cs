@@ -1,5 +1,8 @@
 using Ballast.Admin.Configuration;
+using Ballast.Admin.LoadBalancers;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 
 namespace Ballast.Apply.Plans;
 
@@ -42,19 +45,37 @@ internal sealed class EndpointPlanner(Survey survey, Roster roster, IReadOnlyLis
         var stale = Followers.Where(host => host.Facts!.Endpoint!.IsStale);
         if (IsChanging)
         {
-            yield return new("", StepAction.AddEndpoint, $"Add the endpoint {_facts!.Wanted}");
+            var change = new EndpointSwitch(_facts!);
+            yield return new("", StepAction.AddEndpoint, $"Add the endpoint {_facts!.Wanted}", change.AddAsync);
             foreach (var host in ControlPlanes)
-                yield return new(host.Name, StepAction.UpdateEndpoint, "Serve the new endpoint beside the old");
-            yield return new("", StepAction.SwitchEndpoint, $"Switch from {_facts.Current} to {_facts.Wanted}");
+                yield return Update(host, StepAction.UpdateEndpoint, "Serve the new endpoint beside the old");
+            yield return new("", StepAction.SwitchEndpoint, $"Switch from {_facts.Current} to {_facts.Wanted}", change.SwitchAsync);
             stale = Followers;
         }
         foreach (var host in stale.OrderBy(host => host.Role == ClusterFileRole.Worker))
-            yield return new(host.Name, StepAction.UpdateEndpoint, "Use the new endpoint") { Batch = $"{host.Role}" };
+            yield return Update(host, StepAction.UpdateEndpoint, "Use the new endpoint");
         if (!Prunes)
             yield break;
         foreach (var host in ControlPlanes)
-            yield return new(host.Name, StepAction.RetireEndpoint, "Stop serving the old endpoint");
-        yield return new("", StepAction.RemoveEndpoint, $"Remove the endpoint {string.Join(", ", Old)}");
+            yield return Update(host, StepAction.RetireEndpoint, "Stop serving the old endpoint");
+        yield return new(
+            "",
+            StepAction.RemoveEndpoint,
+            $"Remove the endpoint {string.Join(", ", Old)}",
+            new EndpointSwitch(_facts!).RemoveOldAsync
+        );
+    }
+
+    /// <summary>Workers serve no endpoint, so many may change at once.</summary>
+    private static PlanStep Update(SurveyedHost host, StepAction action, string description)
+    {
+        var request = new UpdateEndpoint(Retires: action == StepAction.RetireEndpoint);
+        return new(host.Name, action, description, Turn.Of(Ask.Host(host.Name, request)))
+        {
+            Effect = host.IsNode ? StepEffect.Restarting(HostBalancer.Component) : StepEffect.None,
+            Batch = $"{host.Role}",
+            Pace = host.Role == ClusterFileRole.Worker ? Pace.Parallel : Pace.OneAtATime,
+        };
     }
 
     public IEnumerable<string> Problems()

@@ -1,7 +1,10 @@
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Manifests;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 
 namespace Ballast.Apply.Plans;
 
@@ -58,18 +61,28 @@ internal sealed class EtcdPlanner(Survey survey, Roster roster)
                 .. MovesToPlanes ? KeysFor(Planes) : [],
                 .. from host in Planes
                 where MovesToPlanes && roster.Of(host)?.Member is not { IsLearner: false }
-                select new PlanStep(host.Name, StepAction.AddEtcdMember, "Start an etcd member"),
+                select new PlanStep(
+                    host.Name,
+                    StepAction.AddEtcdMember,
+                    "Start an etcd member",
+                    Ask.Host(host.Name, new AddEtcdMember(ClusterDocuments.Of(survey.Configuration)))
+                ),
                 .. from host in Planes
                 where
                     !host.Facts!.IsStopped
                     && !survey.Cluster.OverridesEtcdServers
                     && host.Facts.Etcd.Servers.Any(urls => IsOutdated(urls, host))
-                select new PlanStep(host.Name, StepAction.UseEtcdMembers, "Restart the API server with etcd's new members"),
-                .. Changes ? [new("", StepAction.StoreEtcdMembers, "Store etcd's new members")] : Array.Empty<PlanStep>(),
+                select UseMembers(host),
+                .. Changes ? [StoreMembers()] : Array.Empty<PlanStep>(),
                 .. from host in Planes
                 let known = roster.Of(host)
                 where survey.HasEtcdHosts && (host.Facts!.Etcd.HasMember || known?.Member is not null)
-                select new PlanStep(host.Name, StepAction.RemoveEtcdMember, "Remove its etcd member")
+                select new PlanStep(
+                    host.Name,
+                    StepAction.RemoveEtcdMember,
+                    "Remove its etcd member",
+                    Ask.Host(host.Name, new RemoveEtcdMember())
+                )
                 {
                     Known = known is null ? null : known with { Node = null },
                 },
@@ -81,10 +94,33 @@ internal sealed class EtcdPlanner(Survey survey, Roster roster)
             ? KeysFor(survey.Hosts.Where(host => host is { Role: ClusterFileRole.ControlPlane, Facts: not null }))
             : [];
 
-    private static IEnumerable<PlanStep> KeysFor(IEnumerable<SurveyedHost> planes) =>
+    private static PlanStep StoreMembers() =>
+        new("", StepAction.StoreEtcdMembers, "Store etcd's new members", (run, cancel) => run.Driver.StoreEtcdMembersAsync(cancel));
+
+    private PlanStep UseMembers(SurveyedHost plane)
+    {
+        var ofApiServer = survey.HasEtcdHosts || survey.SharesStackedMembers ? Members : [UrlOf(plane.Address)];
+        var work = Turn.Of(Ask.Host(plane.Name, new UseEtcdMembers(Members, ofApiServer)));
+        return new(plane.Name, StepAction.UseEtcdMembers, "Restart the API server with etcd's new members", work)
+        {
+            Effect = StepEffect.Restarting(
+                plane.Facts!.Backups is null ? ["kube-apiserver"] : ["kube-apiserver", BackupSettings.Component]
+            ),
+        };
+    }
+
+    private IEnumerable<PlanStep> KeysFor(IEnumerable<SurveyedHost> planes) =>
         from host in planes
         where !host.Facts!.Etcd.HasCaKey
-        select new PlanStep(host.Name, StepAction.CopyEtcdKey, "Get the key of etcd's CA");
+        select new PlanStep(host.Name, StepAction.CopyEtcdKey, "Get the key of etcd's CA", CopyKeyAsync);
+
+    private async Task CopyKeyAsync(StepContext run, CancellationToken cancel)
+    {
+        // In a new cluster, every host of etcd has it by now.
+        var holder = KeyHolder ?? survey.Hosts.First(host => host.Role == ClusterFileRole.Etcd);
+        var key = await run.Agents[holder.Name].AskAsync(new ReadEtcdKey(), cancel);
+        await run.Agents[run.Step.Host].AskAsync(new WriteEtcdKey(key), cancel);
+    }
 
     /// <summary>A stacked member's client may have any list that includes it, or that leads to it by another name.</summary>
     private bool IsOutdated(string[] urls, SurveyedHost plane) =>

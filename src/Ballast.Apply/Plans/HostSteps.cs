@@ -3,7 +3,7 @@ using Ballast.Apply.Facts;
 
 namespace Ballast.Apply.Plans;
 
-/// <summary>The steps that follow from one host's facts alone.</summary>
+/// <summary>The steps that follow from one host's facts alone, and restart nothing.</summary>
 internal static class HostSteps
 {
     extension(IEnumerable<SurveyedHost> hosts)
@@ -12,15 +12,29 @@ internal static class HostSteps
             from host in hosts
             let missing = Missing(host, version)
             where missing.Length > 0
-            select new PlanStep(host.Name, StepAction.Install, $"Install {string.Join(", ", missing)}");
+            select new PlanStep(host.Name, StepAction.Install, $"Install {string.Join(", ", missing)}", (run, cancel) =>
+                run.Machines.InstallAsync(host.Name, cancel)
+            )
+            {
+                Pace = Pace.Parallel,
+                GoesOn = true,
+            };
 
-        public IEnumerable<PlanStep> Repairs() => hosts.Steps(Remedy.Repair, StepAction.Repair, "Repair");
+        public IEnumerable<PlanStep> Repairs() => hosts.Steps(Remedy.Repair, StepAction.Repair, "Repair", Pace.AllServers);
 
-        public IEnumerable<PlanStep> Steps(Remedy remedy, StepAction action, string title) =>
+        public IEnumerable<PlanStep> CleanUps() => hosts.Steps(Remedy.CleanUp, StepAction.CleanUp, "Clean up", Pace.Parallel);
+
+        private IEnumerable<PlanStep> Steps(Remedy remedy, StepAction action, string title, Pace pace) =>
             from host in hosts
             let changes = host.Facts!.Needing(remedy)
             where changes.Count > 0
-            select new PlanStep(host.Name, action, $"{title}: {InWords(changes)}");
+            select new PlanStep(host.Name, action, $"{title}: {InWords(changes)}", (run, cancel) =>
+                run.Machines.ChangeAsync(host.Name, remedy, cancel)
+            )
+            {
+                Pace = pace,
+                GoesOn = true,
+            };
 
         /// <summary>The differences that no step removes.</summary>
         public IEnumerable<string> Sentences(params ChangeKind[] kinds) =>

@@ -1,4 +1,6 @@
+using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 
 namespace Ballast.Apply.Plans;
 
@@ -19,19 +21,19 @@ internal sealed class KeyPlanner(Survey survey)
             select $"{host.Name} has older keys than {newer}, which cannot describe the cluster: bring {newer} back; "
                 + "if it is left from before a restore, switch it off"
         );
-        return problems is []
-            ? new(
-                [
-                    .. outdated.Select(host => new PlanStep(
-                        host.Name,
-                        StepAction.UpdateKeys,
-                        $"Get the keys of {source.Name}: its own are from before a rotation"
-                    )),
-                ],
-                [],
-                ["the rest is planned once all control planes have the same keys"],
-                []
-            )
-            : new([], problems, [], []);
+        if (problems.Count > 0)
+            return new([], problems, [], []);
+        var description = $"Get the keys of {source.Name}: its own are from before a rotation";
+        var steps = outdated.Select(host => new PlanStep(host.Name, StepAction.UpdateKeys, description, CopyKeysAsync)
+        {
+            Effect = StepEffect.OfWholeHost,
+        });
+        return Planner.PreliminaryPlan([.. steps], "the rest is planned once all control planes have the same keys");
+    }
+
+    private async Task CopyKeysAsync(StepContext run, CancellationToken cancel)
+    {
+        var keys = await run.Agents[survey.DescribedBy!].AskAsync(new ReadSharedKeys(), cancel);
+        await run.Agents[run.Step.Host].AskAsync(new TakeSharedKeys(keys), cancel);
     }
 }

@@ -1,6 +1,8 @@
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Setup;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 
 namespace Ballast.Apply.Plans;
 
@@ -40,13 +42,29 @@ internal sealed class KubeletCertificatePlanner(Survey survey, Roster roster)
 
     public IEnumerable<PlanStep> Record() =>
         Changes().Count > 0
-            ? [new("", StepAction.RecordNodeAddresses, "Record which addresses each kubelet may have in its certificate")]
+            ?
+            [
+                new(
+                    "",
+                    StepAction.RecordNodeAddresses,
+                    "Record which addresses each kubelet may have in its certificate",
+                    Ask.ControlPlane(new RecordNodeAddresses(Changes()))
+                ),
+            ]
             : [];
 
     /// <param name="steps">Those that come before it.</param>
     public IEnumerable<PlanStep> Verification(IEnumerable<PlanStep> steps) =>
         survey.Configuration.VerifiesKubelets && (survey.Cluster?.RefusesKubelets != false || steps.Any(MayChangeCertificate))
-            ? [new("", StepAction.VerifyKubelets, "Wait until every kubelet's certificate can be verified")]
+            ?
+            [
+                new(
+                    "",
+                    StepAction.VerifyKubelets,
+                    "Wait until every kubelet's certificate can be verified",
+                    Ask.ControlPlane(new VerifyKubelets())
+                ),
+            ]
             : [];
 
     private static bool NeedsUpgrade(SurveyedHost host) => !host.IsInstalled || host.Facts!.Has(ChangeKind.Program);

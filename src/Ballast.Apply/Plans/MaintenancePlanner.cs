@@ -2,6 +2,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.Prerequisites;
 using Ballast.Admin.Setup;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 
 namespace Ballast.Apply.Plans;
 
@@ -34,17 +35,21 @@ internal sealed class MaintenancePlanner(Survey survey)
             return new([], problems, [], []);
         if (_facts.Options.Aborts)
             return new(
-                _facts.Record is { } run ? [new("", StepAction.AbortMaintenance, $"Give up the {run.Command}{Uncordoning(run)}")] : [],
+                _facts.Record is { } run
+                    ? [new("", StepAction.AbortMaintenance, $"Give up the {run.Command}{Uncordoning(run)}", AbortAsync)]
+                    : [],
                 [],
                 [],
                 []
             );
         var hosts = InOrder.Where(host => Reboots(host) || UpdatesOf(host).Updates.Count > 0 || ProgressOf(host) is not null).ToList();
-        return new([.. hosts.Select(StepOf)], [], [.. Warnings()], [])
-        {
-            Outages = [.. hosts.Where(IsStillToReboot).SelectMany(OutagesOf)],
-        };
+        return new([.. hosts.Select(StepOf)], [], [.. Warnings()], []);
     }
+
+    private static Task AbortAsync(StepContext run, CancellationToken cancel) => run.Machines.Maintenance!.AbortAsync(cancel);
+
+    private static Task MaintainAsync(StepContext run, CancellationToken cancel) =>
+        run.Machines.Maintenance!.RunAsync(run.Step.Maintenance!, cancel);
 
     private static string Uncordoning(MaintenanceRecord run) =>
         run.Left.Where(host => host.Value.IsBegun).Select(host => host.Key).ToList() is [_, ..] begun
@@ -106,7 +111,8 @@ internal sealed class MaintenancePlanner(Survey survey)
         : new HostChecks(survey, _roster).Foreign(host, host.Facts) is { } foreign ? [foreign]
         : !host.Facts.HasAddress ? [$"{host.Address} is not an address of this machine, {host.Facts.HostName}"]
         : !host.Facts.IsFinished || (host.IsNode && _roster.Of(host) is null) ? ["it has not joined the cluster: run ballast apply first"]
-        : _roster.Of(host)?.Node?.IsUpgrading == true ? ["its upgrade has not finished: run ballast apply first"]
+        : _roster.Of(host)?.Node?.IsUpgrading == true || host.Facts.Unconfirmed is not null
+            ? ["its upgrade has not finished: run ballast apply first"]
         : host.Facts.PendingEtcd is { } etcd && Reboots(host)
             ? [$"it would start etcd {etcd}, which is an upgrade: run ballast apply first"]
         : [];
@@ -139,8 +145,16 @@ internal sealed class MaintenancePlanner(Survey survey)
             : (pending.Updates.Count > 0 ? $"{install}, {reboot}" : char.ToUpperInvariant(reboot[0]) + reboot[1..])
                 + (pending.RebootFor is { } reason ? $" for {reason}" : "");
         var isWorker = host.Role == ClusterFileRole.Worker;
-        return new(host.Name, isWorker ? StepAction.MaintainWorker : StepAction.MaintainControlPlane, description)
+        return new(host.Name, isWorker ? StepAction.MaintainWorker : StepAction.MaintainControlPlane, description, MaintainAsync)
         {
+            Effect = IsStillToReboot(host)
+                ? StepEffect.OfWholeHost with
+                {
+                    Drains = host.IsNode,
+                    Outages = [.. OutagesOf(host)],
+                }
+                : StepEffect.None,
+            Pace = isWorker ? Pace.MaxUnavailable : Pace.OneAtATime,
             Diff = pending.Updates.Count > 0 ? [.. pending.Updates.Select(update => $"{update}")] : null,
             // Those that were begun are unavailable already, so no other goes with them.
             Batch = isWorker ? $"{ProgressOf(host)?.IsBegun == true} {ZoneOf(host)}" : null,

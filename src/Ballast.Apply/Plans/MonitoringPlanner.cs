@@ -3,7 +3,9 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.LoadBalancers;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Setup;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 using Ballast.Monitoring.Prometheus;
 
 namespace Ballast.Apply.Plans;
@@ -53,7 +55,12 @@ internal sealed class MonitoringPlanner
         from host in Reached.Intersect(_monitors)
         let missing = host.Facts!.Monitoring.MissingPackages
         where missing.Count > 0
-        select new PlanStep(host.Name, StepAction.InstallMonitoring, $"Install {string.Join(", ", missing)}");
+        select new PlanStep(host.Name, StepAction.InstallMonitoring, $"Install {string.Join(", ", missing)}", (run, cancel) =>
+            run.Machines.InstallMonitoringAsync(host.Name, cancel)
+        )
+        {
+            Pace = Pace.Parallel,
+        };
 
     /// <summary>etcd's hosts go first, or their members would count as lost. A monitor goes only when its successor runs.</summary>
     public IEnumerable<PlanStep> Steps()
@@ -64,16 +71,37 @@ internal sealed class MonitoringPlanner
         var trust =
             from host in Reached
             where host.Role == ClusterFileRole.Etcd && host.Facts!.Monitoring.TrustedScraper != certificate
-            select new PlanStep(host.Name, StepAction.TrustMonitors, $"{(Wanted is null ? "Close" : "Open")} its metrics to the monitors");
+            select new PlanStep(
+                host.Name,
+                StepAction.TrustMonitors,
+                $"{(Wanted is null ? "Close" : "Open")} its metrics to the monitors",
+                Turn.Of(Ask.Host(host.Name, new TrustMonitors(certificate)))
+            )
+            {
+                Effect = StepEffect.Restarting("kubelet"),
+            };
         var start =
             from host in Reached.Intersect(_monitors)
             let state = host.Facts!.Monitoring.State
             where state?.Digest != Wanted!.Digest()
-            select new PlanStep(host.Name, StepAction.Monitoring, $"{(state is null ? "Start" : "Update")} Prometheus and Alertmanager");
+            select new PlanStep(
+                host.Name,
+                StepAction.Monitoring,
+                $"{(state is null ? "Start" : "Update")} Prometheus and Alertmanager",
+                Ask.Host(host.Name, new ConfigureMonitor(host.Address, Wanted))
+            )
+            {
+                Effect = state is null ? StepEffect.None : StepEffect.Restarting("prometheus", "alertmanager"),
+            };
         var stop =
             from host in Reached.Except(_monitors)
             where host.Facts!.Monitoring.State is not null
-            select new PlanStep(host.Name, StepAction.RemoveMonitoring, "Remove Prometheus and Alertmanager");
+            select new PlanStep(
+                host.Name,
+                StepAction.RemoveMonitoring,
+                "Remove Prometheus and Alertmanager",
+                Ask.Host(host.Name, new ConfigureMonitor(host.Address, null))
+            );
         return Wanted is null ? [.. stop, .. trust] : [.. trust, .. start, .. stop];
     }
 

@@ -1,7 +1,9 @@
 using Ballast.Admin;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Moves;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 
 namespace Ballast.Apply.Plans;
 
@@ -11,8 +13,8 @@ namespace Ballast.Apply.Plans;
 /// </summary>
 internal sealed class MovePlanner(Survey survey)
 {
-    public NewAddresses Addresses =>
-        new(
+    private NewAddresses Addresses =>
+        field ??= new(
             MovingServers.SelectMany(host => host.Facts!.Move!.Former, (host, former) => (former, host.Address)).ToDictionary(),
             ApiServers,
             [.. Servers.Where(host => host.Facts!.Etcd.HasMember).Select(host => host.Address)]
@@ -43,19 +45,25 @@ internal sealed class MovePlanner(Survey survey)
             return null;
         if (Problems([.. servers, .. workers]).ToList() is [_, ..] problems)
             return new([], problems, [], []);
-        return new(
+        return Planner.PreliminaryPlan(
             [
-                .. servers.Select(host => new PlanStep(host.Name, StepAction.PrepareMove, Preparation(host))),
-                .. servers
-                    .Where(host => IsMoving(host) || survey.Cluster is null)
-                    .Select(host => new PlanStep(host.Name, StepAction.Move, IsMoving(host) ? Move(host) : "Wait for the others")),
-                .. workers.Select(host => new PlanStep(host.Name, StepAction.MoveWorker, IsMoving(host) ? Move(host) : Preparation(host))),
+                .. servers.Select(host => Step(host, StepAction.PrepareMove, Preparation(host), prepares: true, finishes: false)),
+                .. from host in servers
+                where IsMoving(host) || survey.Cluster is null
+                select Step(host, StepAction.Move, IsMoving(host) ? Move(host) : "Wait for the others", prepares: false, finishes: true),
+                .. from host in workers
+                select Step(host, StepAction.MoveWorker, IsMoving(host) ? Move(host) : Preparation(host), prepares: true, finishes: true),
             ],
-            [],
-            ["the rest is planned after these moves"],
-            []
+            "the rest is planned after these moves"
         );
     }
+
+    private PlanStep Step(SurveyedHost host, StepAction action, string description, bool prepares, bool finishes) =>
+        new(host.Name, action, description, Ask.Host(host.Name, new MoveHost(host.Name, host.Address, Addresses, prepares, finishes)))
+        {
+            Effect = IsMoving(host) && finishes ? StepEffect.OfWholeHost : StepEffect.None,
+            Pace = host.Role == ClusterFileRole.Worker ? Pace.Parallel : Pace.AllServers,
+        };
 
     private static bool IsMoving(SurveyedHost host) => host.Facts!.Move is not null;
 

@@ -1,7 +1,10 @@
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Revocations;
+using Ballast.Apply.Steps;
 
 namespace Ballast.Apply.Plans;
 
@@ -26,7 +29,6 @@ internal sealed class Planner
     private readonly List<string> _problems = [];
     private readonly List<string> _warnings = [];
     private readonly List<string> _kept = [];
-    private readonly HashSet<ClusterFileRole> _configured = [];
 
     private Planner(Survey survey)
     {
@@ -45,7 +47,12 @@ internal sealed class Planner
         survey.Maintenance is null ? new Planner(survey).Make() : new MaintenancePlanner(survey).Make();
 
     /// <summary>What has to be done before the hosts' facts can be relied on; null if there is nothing.</summary>
-    public static Plan? Preliminary(Survey survey) => new KeyPlanner(survey).Make() ?? new MovePlanner(survey).Make() ?? OfRepairs(survey);
+    public static Plan? Preliminary(Survey survey) =>
+        new UndoPlanner(survey).Make() ?? new KeyPlanner(survey).Make() ?? new MovePlanner(survey).Make() ?? OfRepairs(survey);
+
+    /// <param name="when">Says when the rest is planned.</param>
+    public static Plan PreliminaryPlan(IReadOnlyList<PlanStep> steps, string when) =>
+        new(steps, [], [$"{when}: it may restart components, and drains no node"], []) { IsPreliminary = true };
 
     /// <summary>Null unless the cluster does not answer, and hosts lack files that can be written without it.</summary>
     private static Plan? OfRepairs(Survey survey)
@@ -53,11 +60,9 @@ internal sealed class Planner
         var hosts = survey.Hosts.Where(host => host.Facts?.Needing(Remedy.Repair) is [_, ..]).ToList();
         return survey.ClusterError is null || hosts is [] || new HistoryChecks(survey).Problems().Any()
             ? null
-            : new(
+            : PreliminaryPlan(
                 [.. hosts.Installs(survey.Version), .. hosts.Repairs()],
-                [],
-                ["the cluster does not answer: the rest is planned after these repairs"],
-                []
+                "the cluster does not answer, so the rest is planned after these repairs"
             );
     }
 
@@ -100,6 +105,7 @@ internal sealed class Planner
         Remove(_roster.Unlisted.Where(k => !k.IsAlive));
         RevokeFormerNodes();
         Create();
+        var upgrades = new UpgradePlanner(_survey, _roster, [.. Running], _joining);
         _steps.AddRange(kubelets.Record());
         _steps.AddRange(bgp.Steps());
         _steps.AddRange(_endpoint.Steps());
@@ -112,13 +118,13 @@ internal sealed class Planner
         if (_survey.HasHealthChecks)
             AddWorkers(addOns);
         if (kubelets.GoFirst(Running))
-            ConfigureKubelets(ClusterFileRole.ControlPlane, ClusterFileRole.Worker);
-        UpgradeControlPlanes();
-        ConfigureKubelets(ClusterFileRole.ControlPlane);
+            _steps.AddRange(upgrades.Kubelets(ClusterFileRole.ControlPlane, ClusterFileRole.Worker));
+        _steps.AddRange(upgrades.Servers());
+        _steps.AddRange(upgrades.Kubelets(ClusterFileRole.ControlPlane));
         if (!_survey.HasHealthChecks)
             AddWorkers(addOns);
         Remove(_roster.Unlisted.Where(k => k.IsAlive));
-        ChangeWorkersAndCleanUp();
+        ChangeWorkersAndCleanUp(upgrades);
         _steps.AddRange(backups.Steps());
         _steps.AddRange(monitoring.Steps());
         _kept.AddRange(wireGuard.Skipped(_steps));
@@ -131,7 +137,11 @@ internal sealed class Planner
         _warnings.AddRange(_steps.SelectMany(step => LocalVolumesOf(step.Known)));
         CheckQuorum();
         CheckRotation();
-        return new(_problems.Count > 0 ? [] : _steps, _problems, _warnings, [.. Skipped(), .. _kept, .. addOns.Skipped(areHostsChanging)])
+        var effects = new PlanEffects(_survey);
+        _problems.AddRange(effects.Problems(_steps));
+        _warnings.AddRange(effects.Warnings(_steps));
+        var steps = _problems.Count > 0 ? [] : effects.Complete(_steps);
+        return new(steps, _problems, _warnings, [.. Skipped(), .. _kept, .. addOns.Skipped(areHostsChanging)])
         {
             SkippedAddOns = [.. addOns.Skipped(areHostsChanging)],
             Backups = backups.Wanted,
@@ -139,7 +149,8 @@ internal sealed class Planner
         };
     }
 
-    private void Add(SurveyedHost host, StepAction action, string description) => _steps.Add(new(host.Name, action, description));
+    private void Add(SurveyedHost host, StepAction action, string description, Work work) =>
+        _steps.Add(new(host.Name, action, description, work));
 
     private void ForgetReplaced()
     {
@@ -168,7 +179,12 @@ internal sealed class Planner
             gone.Node is null ? "etcd member"
             : gone.Member is null ? "node"
             : "etcd member and node";
-        _steps.Add(new(gone.Name, StepAction.Forget, $"Remove its {what}{Revocation(gone)}: {why}") { Known = gone });
+        _steps.Add(
+            new(gone.Name, StepAction.Forget, $"Remove its {what}{Revocation(gone)}: {why}", new HostRemoval(gone).ForgetAsync)
+            {
+                Known = gone,
+            }
+        );
     }
 
     /// <summary>Before a new machine joins under such a name. There is no plan while a host without a Node is silent.</summary>
@@ -181,7 +197,14 @@ internal sealed class Planner
             .ToHashSet();
 
         foreach (var name in (_survey.Cluster?.FormerNodes ?? []).Where(name => _survey.Prunes(PruneScope.Hosts) && !inUse.Contains(name)))
-            _steps.Add(new(name, StepAction.Revoke, "Revoke its kubelet's certificates: it has no Node"));
+            _steps.Add(
+                new(
+                    name,
+                    StepAction.Revoke,
+                    "Revoke its kubelet's certificates: it has no Node",
+                    Ask.ControlPlane(new RevokeFormerNode(name))
+                )
+            );
     }
 
     private static string Revocation(KnownHost gone) => gone.Node is null ? "" : ", and revoke its kubelet's certificates";
@@ -197,16 +220,7 @@ internal sealed class Planner
             else if (_endpoint.LeadsTo(known))
                 _problems.Add($"{known.Name} cannot be removed: its address is the cluster's endpoint; change that in a run of its own");
             else if (machine?.Facts is { } facts && facts.Setup?.Name == known.Name && IsOwn(facts))
-                _steps.Add(
-                    new(
-                        known.Name,
-                        StepAction.Remove,
-                        (known is { IsAlive: true, Node: not null } ? "Drain and reset" : "Reset") + Revocation(known)
-                    )
-                    {
-                        Known = known,
-                    }
-                );
+                Reset(known);
             else if (machine?.Facts is { HasAbandonedPods: true })
                 ForgetUnless(known, Abandoned, "its machine has left");
             else if (machine?.Facts is not null)
@@ -221,6 +235,19 @@ internal sealed class Planner
         }
 
         bool IsOwn(HostFacts facts) => facts.Authorities.Intersect(_survey.Cluster!.Authorities).Any();
+    }
+
+    private void Reset(KnownHost known)
+    {
+        var drains = known.Node is { IsAlive: true };
+        var description = (drains ? "Drain and reset" : "Reset") + Revocation(known);
+        _steps.Add(
+            new(known.Name, StepAction.Remove, description, new HostRemoval(known).RemoveAsync)
+            {
+                Known = known,
+                Effect = new() { Drains = drains },
+            }
+        );
     }
 
     /// <summary>It may only be cut off. Without its Node, its pods would start elsewhere while the old ones write.</summary>
@@ -263,7 +290,7 @@ internal sealed class Planner
         foreach (
             var host in _joining.Where(h => h.Role == ClusterFileRole.Etcd).OrderBy(h => h.Facts!.Unfinished != Unfinished.FirstMember)
         )
-            Add(host, StepAction.StartEtcd, "Start an etcd member");
+            Add(host, StepAction.StartEtcd, "Start an etcd member", (run, cancel) => run.Machines.StartEtcdAsync(host.Name, cancel));
         _joining.RemoveAll(h => h.Role == ClusterFileRole.Etcd);
         var planes = _joining.FindAll(h => h.Role == ClusterFileRole.ControlPlane);
         if (
@@ -277,16 +304,27 @@ internal sealed class Planner
             Add(
                 first,
                 StepAction.Restore,
-                $"Restore the cluster from {backup.Name}{(backup.WhyQuarantined is { } why ? $", in quarantine: {why}" : "")}"
+                $"Restore the cluster from {backup.Name}{(backup.WhyQuarantined is { } why ? $", in quarantine: {why}" : "")}",
+                (run, cancel) => run.Machines.RestoreAsync(first.Name, cancel)
             );
         else
-            Add(first, StepAction.Init, "Create the cluster");
+            Add(first, StepAction.Init, "Create the cluster", (run, cancel) => run.Machines.InitAsync(first.Name, cancel));
     }
 
     private void Join(ClusterFileRole role, StepAction action)
     {
         foreach (var host in _joining.Where(h => h.Role == role))
-            Add(host, action, $"{(host.Facts!.IsEmpty ? "Join" : "Finish joining")} as a {HostChecks.Word(role)}");
+        {
+            var description = $"{(host.Facts!.IsEmpty ? "Join" : "Finish joining")} as a {HostChecks.Word(role)}";
+            _steps.Add(
+                new(host.Name, action, description, (run, cancel) => run.Driver.JoinAsync(host.Name, role, cancel))
+                {
+                    Around = (run, joins, cancel) => run.Driver.AdmitAsync(role, joins, cancel),
+                    Pace = role == ClusterFileRole.Worker ? Pace.Parallel : Pace.OneAtATime,
+                    GoesOn = role == ClusterFileRole.Worker,
+                }
+            );
+        }
     }
 
     private void AddWorkers(AddOnPlanner addOns)
@@ -296,46 +334,17 @@ internal sealed class Planner
         Label();
     }
 
-    private void UpgradeControlPlanes()
-    {
-        if (_survey.Cluster is not { } cluster)
-            return;
-        Upgrade(ClusterFileRole.Etcd, StepAction.UpgradeEtcd);
-        Upgrade(ClusterFileRole.ControlPlane, StepAction.UpgradeControlPlane);
-        if (cluster.HasOtherConfiguration)
-        {
-            // These have joined with the flags that the cluster had stored.
-            foreach (var host in _joining.Where(h => h.Role == ClusterFileRole.ControlPlane))
-                Add(host, StepAction.UpgradeControlPlane, "Take the file's flags");
-            if (!Has(StepAction.UpgradeControlPlane) && Running.FirstOrDefault(h => h.Role == ClusterFileRole.ControlPlane) is { } first)
-                Add(first, StepAction.UpgradeControlPlane, "Store the file's configuration");
-        }
-        FinishVersionChange();
-        Upgrade(ClusterFileRole.Witness, StepAction.UpgradeEtcd);
-        foreach (var host in _joining.Where(h => h.Role == ClusterFileRole.Witness && cluster.HasOtherConfiguration))
-            Add(host, StepAction.UpgradeEtcd, "Take the file's flags");
-    }
-
-    /// <summary>The rules for version skew let only the last control plane change all its components at once.</summary>
-    private void FinishVersionChange()
-    {
-        var planes = Running.Where(h => h.Role == ClusterFileRole.ControlPlane).ToList();
-        var changing = planes.FindAll(h => h.Facts!.Has(ChangeKind.KubernetesVersion));
-        foreach (var host in changing.SkipLast(_joining.Any(h => h.Role == ClusterFileRole.ControlPlane) ? 0 : 1))
-            Add(host, StepAction.UpgradeControlPlane, "Finish the change of the version of Kubernetes");
-    }
-
     /// <summary>No worker gets ahead of a control plane that cannot be upgraded.</summary>
-    private void ChangeWorkersAndCleanUp()
+    private void ChangeWorkersAndCleanUp(UpgradePlanner upgrades)
     {
         if (Joined.FirstOrDefault(h => h.Role == ClusterFileRole.ControlPlane && StaysBehind(h.Facts!)) is { } behind)
         {
             _kept.Add($"no worker is changed until {behind.Name} runs this build");
             return;
         }
-        Upgrade(ClusterFileRole.Worker, StepAction.UpgradeWorker);
-        ConfigureKubelets(ClusterFileRole.Worker);
-        _steps.AddRange(Running.Steps(Remedy.CleanUp, StepAction.CleanUp, "Clean up"));
+        _steps.AddRange(upgrades.Workers());
+        _steps.AddRange(upgrades.Kubelets(ClusterFileRole.Worker));
+        _steps.AddRange(Running.CleanUps());
 
         bool StaysBehind(HostFacts facts) =>
             (facts.Has(ChangeKind.Blocked) || facts.Has(ChangeKind.Held))
@@ -343,43 +352,21 @@ internal sealed class Planner
             && facts.Build != _survey.Version;
     }
 
-    private void Upgrade(ClusterFileRole role, StepAction action)
-    {
-        foreach (var host in Running.Where(h => h.Role == role && _survey.Cluster is not null))
-        {
-            if (host.Facts!.Needing(Remedy.Upgrade) is [_, ..] changes)
-                Add(host, action, $"Upgrade: {HostSteps.InWords(changes)}");
-            else if (_roster.Of(host)?.Node?.IsUpgrading == true)
-                Add(host, action, "Finish its upgrade");
-        }
-    }
-
-    /// <summary>Once for each role. A control plane also stores the settings, for the hosts that join after it.</summary>
-    private void ConfigureKubelets(params ClusterFileRole[] roles)
-    {
-        foreach (var role in roles.Where(_configured.Add))
-        {
-            var differing = Running
-                .Where(h => h.Role == role)
-                .Steps(Remedy.RestartKubelet, StepAction.ConfigureKubelet, "Restart the kubelet")
-                .ToList();
-            _steps.AddRange(differing);
-            foreach (var host in _joining.Where(h => h.Role == role && role == ClusterFileRole.ControlPlane && differing.Count > 0))
-                Add(host, StepAction.ConfigureKubelet, "Give the kubelet the file's settings");
-        }
-    }
-
     /// <summary>A Node is in the API, so a host that is down gets its labels too.</summary>
     private void Label()
     {
+        Dictionary<string, NodeMetadata> nodes = [];
+        var work = Ask.ControlPlane(new LabelNodes(nodes));
         foreach (var host in _survey.Hosts.Where(h => h.IsNode && !_survey.KeepsLabels))
         {
             var usual = host.Role == ClusterFileRole.ControlPlane ? NodeMetadata.OfControlPlane : NodeMetadata.None;
             var node = _roster.Of(host)?.Node ?? new(IsAlive: false, IsUpgrading: false, usual, usual);
             var changes = node.Metadata.ChangesTo(node.Metadata.With(host.Metadata, node.Managed));
             // Also what it has already must be on record as the file's, or it would stay when it leaves the file.
-            if ((changes.Count > 0 ? changes : node.Managed.ChangesTo(host.Metadata)) is [_, ..] all)
-                Add(host, StepAction.Label, $"Set labels and taints: {string.Join(", ", all)}");
+            if ((changes.Count > 0 ? changes : node.Managed.ChangesTo(host.Metadata)) is not [_, ..] all)
+                continue;
+            nodes[host.Name] = host.Metadata;
+            _steps.Add(new(host.Name, StepAction.Label, $"Set labels and taints: {string.Join(", ", all)}", work) { Pace = Pace.Once });
         }
     }
 
@@ -393,7 +380,17 @@ internal sealed class Planner
         if (_survey.Hosts.Except(Running).Except(_joining).FirstOrDefault(h => h.Role != ClusterFileRole.Worker) is { } absent)
             _kept.Add($"Secrets get no new key while {absent.Name} is away");
         else
-            _steps.Add(new("", StepAction.EncryptSecrets, "Encrypt Secrets: restart the API servers, rewrite all, and defragment etcd"));
+            _steps.Add(
+                new(
+                    "",
+                    StepAction.EncryptSecrets,
+                    "Encrypt Secrets: restart the API servers, rewrite all, and defragment etcd",
+                    (run, cancel) => run.Driver.EncryptSecretsAsync(cancel)
+                )
+                {
+                    Effect = StepEffect.Restarting("kube-apiserver"),
+                }
+            );
     }
 
     private void CheckQuorum()
@@ -407,7 +404,10 @@ internal sealed class Planner
             .Select(k => k.Name)
             .Except(returning)
             .ToList();
-        if (ill.Count > 0 && Has([.. MemberJoins, StepAction.UpgradeControlPlane, StepAction.UpgradeEtcd]))
+        // Its own step goes before the other restarts, and is rolled back if the member stays unhealthy.
+        var isMendedFirst = ill is [var only] && Running.Any(host => host.Name == only && UpgradePlanner.MayMendMember(host));
+        var restarts = Has(StepAction.UpgradeControlPlane, StepAction.UpgradeEtcd, StepAction.TrustIssuer);
+        if (ill.Count > 0 && (Has(MemberJoins) || (restarts && !isMendedFirst)))
             _problems.Add(
                 $"no etcd member can join or restart while that of {string.Join(" and ", ill)} is not healthy: repair it, or take its host "
                     + "out of the file and add --prune=hosts"

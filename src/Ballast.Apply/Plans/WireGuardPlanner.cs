@@ -1,4 +1,6 @@
+using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
+using Ballast.Apply.Steps;
 using Ballast.ComponentBase.PodEncryption;
 
 namespace Ballast.Apply.Plans;
@@ -12,12 +14,22 @@ internal sealed class WireGuardPlanner(Survey survey)
 
     /// <summary>Before all else, because broken tunnels would hold up every drain.</summary>
     public IEnumerable<PlanStep> FirstSteps() =>
-        Change == WireGuardStage.Off ? [new("", StepAction.WireGuard, "Stop encrypting pod traffic")] : [];
+        Change == WireGuardStage.Off
+            ? [new("", StepAction.WireGuard, "Stop encrypting pod traffic", Ask.ControlPlane(new SwitchWireGuard(false)))]
+            : [];
 
     /// <summary>Once all nodes have joined and run this build.</summary>
     public IEnumerable<PlanStep> LastSteps(IReadOnlyList<PlanStep> earlier) =>
         Change == WireGuardStage.Require && Away(earlier) is []
-            ? [new("", StepAction.WireGuard, "Check the tunnels between all nodes, then encrypt pod traffic with WireGuard")]
+            ?
+            [
+                new(
+                    "",
+                    StepAction.WireGuard,
+                    "Check the tunnels between all nodes, then encrypt pod traffic with WireGuard",
+                    Ask.ControlPlane(new SwitchWireGuard(true))
+                ),
+            ]
             : [];
 
     public IEnumerable<string> Skipped(IReadOnlyList<PlanStep> earlier) =>

@@ -19,6 +19,8 @@ internal sealed record AwaitRevocations(string[] Ids, string[] Users) : Request<
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
+    internal override bool WaitsForOthers => false;
+
     protected override async Task<string[]> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();

@@ -14,6 +14,8 @@ namespace Ballast.Apply.Revocations;
 /// <param name="Authorities">The root of the host that has the CA's key for it.</param>
 internal sealed record ListHeldCertificates(string Host, string Authorities) : Request<CertificateInventory>
 {
+    internal override bool WaitsForOthers => false;
+
     protected override async Task<CertificateInventory> RunAsync(HostAgent agent, CancellationToken cancel) =>
         new(agent.Time.GetUtcNow(), await File.ReadAllTextAsync(new HostPaths(Authorities).Pki("ca.crt"), cancel))
         {
@@ -26,6 +28,8 @@ internal sealed record ListHeldCertificates(string Host, string Authorities) : R
 /// <summary>What the API says, from its cache.</summary>
 internal sealed record ListRecordedCertificates : Request<CertificateInventory>
 {
+    internal override bool WaitsForOthers => false;
+
     /// <returns>Null if the server has no revocation.</returns>
     public static Task<ClientCertificate[]?> FindAsync(ApiClient api, CancellationToken cancel) =>
         api.FindAsync<ClientCertificate[]>(RevocationApi.Certificates[1..], cancel);
@@ -49,6 +53,8 @@ internal sealed record ListRecordedCertificates : Request<CertificateInventory>
 /// <summary>Notes the old ones first. After an interruption, the file that the operator has named holds another certificate.</summary>
 internal sealed record RenewCertificates(HeldCertificate[] Old, string Authorities) : Request<IReadOnlyList<string>>
 {
+    internal override bool WaitsForOthers => false;
+
     public static IReadOnlyList<ClientCertificate> NotYetRevoked(HostAgent agent)
     {
         var revoked = AddRevocations.FolderOf(agent).Read();
@@ -76,6 +82,8 @@ internal sealed record RenewCertificates(HeldCertificate[] Old, string Authoriti
 /// <summary>Writes to the host's disk. Its API server passes that on, now or when it runs again.</summary>
 internal sealed record AddRevocations(IReadOnlyList<Revocation> Entries) : Request<bool>
 {
+    internal override bool WaitsForOthers => false;
+
     public static RevocationFolder FolderOf(HostAgent agent) => new(agent.Paths.Pki("ca.crt"), agent.Steps.Warn);
 
     /// <summary>For a node that leaves. With an external CA it keeps them, because it may have to join again with the same one.</summary>

@@ -1,6 +1,7 @@
 using Ballast.Admin;
 using Ballast.Admin.Certificates;
-using static Ballast.Apply.Revocations.CredentialHosts;
+using Ballast.Apply.Agent;
+using static Ballast.Apply.Agent.HostAgents;
 
 namespace Ballast.Apply.Revocations;
 
@@ -10,18 +11,18 @@ namespace Ballast.Apply.Revocations;
 /// </summary>
 public sealed class CertificateRevocation
 {
-    private readonly IReadOnlyList<Member> _reached;
+    private readonly IReadOnlyList<IAgent> _reached;
 
-    private CertificateRevocation(IReadOnlyList<Member> reached, CertificateInventory inventory) =>
+    private CertificateRevocation(IReadOnlyList<IAgent> reached, CertificateInventory inventory) =>
         (_reached, Inventory) = (reached, inventory);
 
     public CertificateInventory Inventory { get; }
 
     /// <exception cref="ClusterException">No control plane can be used.</exception>
-    public static async Task<CertificateRevocation> SurveyAsync(CredentialHosts hosts, CancellationToken cancel)
+    public static async Task<CertificateRevocation> SurveyAsync(HostAgents hosts, CancellationToken cancel)
     {
         var answers = await Task.WhenAll(
-            hosts.All.Select(host => host.TryAskAsync(new ListHeldCertificates(host.Name, host.Authorities), cancel))
+            hosts.All.Select(host => TryAskAsync(host, new ListHeldCertificates(host.Name, host.AuthoritiesRoot), cancel))
         );
         var reached = answers.Where(answer => answer.Problem is null).Select(answer => answer.Host).ToList();
         var problems = answers.Select(answer => answer.Problem).OfType<string>().ToList();
@@ -96,7 +97,7 @@ public sealed class CertificateRevocation
     public async Task<IReadOnlyList<string>> RunAsync(RevocationPlan plan, ISteps steps, TimeProvider time, CancellationToken cancel)
     {
         List<string> problems = [.. Inventory.Problems];
-        List<Member> written = [];
+        List<IAgent> written = [];
         if (plan.Renewals.Count > 0)
             await steps.RunAsync("Give the hosts new certificates", RenewAsync, cancel);
         await steps.RunAsync("Revoke", RevokeAsync, cancel);
@@ -110,7 +111,7 @@ public sealed class CertificateRevocation
             await Task.WhenAll(
                 _reached
                     .Where(host => old.Contains(host.Name))
-                    .Select(host => host.Agent.AskAsync(new RenewCertificates([.. old[host.Name]], host.Authorities), token))
+                    .Select(host => host.AskAsync(new RenewCertificates([.. old[host.Name]], host.AuthoritiesRoot), token))
             );
             await Task.Delay(plan.RenewsComponents ? CertificateRenewal.UntilReloaded : TimeSpan.Zero, time, token);
             return "";
@@ -118,7 +119,7 @@ public sealed class CertificateRevocation
 
         async Task<string> RevokeAsync(CancellationToken token)
         {
-            var answers = await Task.WhenAll(_reached.Select(host => host.TryAskAsync(new AddRevocations(plan.Entries), token)));
+            var answers = await Task.WhenAll(_reached.Select(host => TryAskAsync(host, new AddRevocations(plan.Entries), token)));
             written.AddRange(answers.Where(answer => answer.Value).Select(answer => answer.Host));
             problems.AddRange(answers.Select(answer => answer.Problem).OfType<string>());
             return written.Exists(host => host.IsControlPlane)

@@ -20,6 +20,8 @@ internal sealed record IssueKubeconfig(string User, string[] Groups, TimeSpan Li
 {
     private static readonly TimeSpan RecordTimeout = TimeSpan.FromSeconds(15);
 
+    internal override bool WaitsForOthers => false;
+
     protected override async Task<IssuedKubeconfig> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         if (!File.Exists(agent.Paths.Pki("ca.key")))

@@ -12,6 +12,8 @@ public sealed record RemainingAccess(IReadOnlyList<string> Bindings, IReadOnlyLi
 
 internal sealed record ListAccess(string[] Users, string[] Groups) : Request<RemainingAccess>
 {
+    internal override bool WaitsForOthers => false;
+
     protected override async Task<RemainingAccess> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();

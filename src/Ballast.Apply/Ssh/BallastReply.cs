@@ -20,7 +20,10 @@ internal sealed class BallastReply(ProcessResult result)
     public bool IsLocked => Error?.Code == MessageCodes.Locked;
 
     /// <summary>Null if the command has succeeded, or has crashed.</summary>
-    public CommandMessage? Error => result.ExitCode == 0 ? null : _messages.FindLast(m => m.Level == CommandMessage.Error);
+    public CommandMessage? Error =>
+        result.ExitCode != 0 && _messages.FindLast(m => m.Level == CommandMessage.Error) is { } error
+            ? LegacyMessages.WithCode(error)
+            : null;
 
     public IEnumerable<CommandMessage> Warnings => _messages.Where(m => m.Level == CommandMessage.Warning);
 

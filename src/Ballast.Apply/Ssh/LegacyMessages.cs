@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
 using Ballast.Admin;
+using Ballast.Admin.Status;
 using Ballast.ComponentBase.Processes;
+using Ballast.Monitoring.Doctor;
 
 namespace Ballast.Apply.Ssh;
 
@@ -17,6 +19,19 @@ internal static partial class LegacyMessages
         foreach (Match found in Results().Matches(result.Output))
             yield return new(CommandMessage.Result, found.Value, CodeOf(found));
     }
+
+    /// <summary>Builds up to 0.12.0 send some errors without the code that they have now.</summary>
+    public static CommandMessage WithCode(CommandMessage message) =>
+        message is { Level: CommandMessage.Error, Code: null } ? message with { Code = CodeOf(LaterCoded().Match(message.Text)) } : message;
+
+    /// <summary>Builds up to 0.12.0 only print them.</summary>
+    public static string[] RenewedIn(string output) => [.. Renewed().Matches(output).Select(found => found.Value)];
+
+    /// <summary>Builds up to 0.12.0 send no <see cref="FailureBudget.HasTwoHistories"/>.</summary>
+    public static bool HasTwoHistories(FailureBudget budget) => budget.Summary == "etcd has two histories, so writes may be lost.";
+
+    /// <summary>Builds up to 0.12.0 send no <see cref="Finding.IsOfOtherHosts"/>.</summary>
+    public static bool IsOfOtherHosts(Finding finding) => finding.Summary == "certificate files on other machines were not checked";
 
     /// <summary>Builds before 0.10.0 send no <see cref="MessageCodes.RestorePlan"/>, so what they have printed is edited.</summary>
     /// <param name="source">What the host was told to restore; <paramref name="from"/> is the user's name for it.</param>
@@ -39,6 +54,12 @@ internal static partial class LegacyMessages
             + "|(?<NoImage>^there is no image )"
     )]
     private static partial Regex Errors();
+
+    [GeneratedRegex("(?<UnknownCommand>^unknown command)|(?<UnknownRequest>only ballast apply of the same build can use this command$)")]
+    private static partial Regex LaterCoded();
+
+    [GeneratedRegex(@"\S+(?= renewed$)", RegexOptions.Multiline)]
+    private static partial Regex Renewed();
 
     [GeneratedRegex("(?<StillRegistered> node|this member)")]
     private static partial Regex Warnings();

@@ -12,34 +12,13 @@ internal sealed class ApplyRun(Inputs inputs, Fleet fleet, IApplyProgress progre
     /// <summary>A repair can bring an upgrade to light, and that leaves things to clean up.</summary>
     private const int MostFurtherPlans = 2;
 
-    /// <summary>No dry run has shown a further plan, so it must not add or remove a host, an endpoint or a key.</summary>
-    private static readonly StepAction[] OfFurtherPlans =
-    [
-        StepAction.Install,
-        StepAction.Repair,
-        StepAction.UpgradeEtcd,
-        StepAction.UpgradeControlPlane,
-        StepAction.UpgradeWorker,
-        StepAction.ConfigureKubelet,
-        StepAction.CleanUp,
-        StepAction.Label,
-        StepAction.UpdateEndpoint,
-        StepAction.ConfigureBgp,
-        StepAction.UseEtcdMembers,
-        StepAction.VerifyKubelets,
-        StepAction.RecordNodeAddresses,
-        StepAction.Backups,
-        StepAction.Monitoring,
-        StepAction.TrustMonitors,
-    ];
-
     private readonly Surveyor _surveyor = new(inputs, fleet, progress, time);
 
     public async Task<ApplyResult> RunAsync(CancellationToken cancel)
     {
         var survey = await _surveyor.RunAsync(cancel);
         List<PlanStep> earlier = [];
-        while (Planner.Preliminary(survey) is { } first && !first.Steps.Intersect(earlier).Any())
+        while (Planner.Preliminary(survey) is { } first && !first.Steps.IntersectBy(earlier.Select(s => s.Key), step => step.Key).Any())
         {
             progress.Planned(first);
             if (inputs.Options.DryRun || first.Problems.Count > 0)
@@ -50,6 +29,8 @@ internal sealed class ApplyRun(Inputs inputs, Fleet fleet, IApplyProgress progre
             survey = await _surveyor.RunAsync(cancel);
         }
         var plan = Planner.For(survey);
+        if (earlier.Count > 0 && !FurtherPlans.MayFollowPreliminary(plan))
+            plan = plan with { Steps = [], Skipped = [.. LeftOf(plan)] };
         progress.Planned(plan);
         if (inputs.Options.DryRun || plan.Problems.Count > 0)
             return new(survey.Name, After(earlier, plan), null);
@@ -58,37 +39,42 @@ internal sealed class ApplyRun(Inputs inputs, Fleet fleet, IApplyProgress progre
         await CarryOutAsync(survey, plan, cancel);
         if (!isRecorded)
             await RecordAsync(survey, plan, cancel);
-        var left = plan.Steps.Count == 0 ? plan.Skipped : [.. await FinishAsync(plan, cancel), .. plan.SkippedAddOns];
+        var shown = plan with { IsPreliminary = earlier.Count > 0 };
+        var left = plan.Steps.Count == 0 ? plan.Skipped : [.. await FinishAsync(shown, cancel), .. plan.SkippedAddOns];
         plan = After(earlier, plan);
         return new(survey.Name, plan, await new FinalCheck(inputs, fleet, plan with { Skipped = left }, progress).RunAsync(cancel));
     }
 
     private static Plan After(IEnumerable<PlanStep> earlier, Plan plan) => plan with { Steps = [.. earlier, .. plan.Steps] };
 
-    /// <returns>What still differs from the file, a sentence each.</returns>
-    private async Task<IEnumerable<string>> FinishAsync(Plan done, CancellationToken cancel)
+    /// <summary>What differs from the file if this plan is not carried out, a sentence each.</summary>
+    private static IEnumerable<string> LeftOf(Plan plan)
     {
+        foreach (var sentence in plan.Problems.Concat(plan.Skipped))
+            yield return sentence;
+        foreach (var step in plan.Steps)
+        {
+            var where = step.Host.Length == 0 ? "" : $" on {step.Host}";
+            var effect = step.Effect.Kind == EffectKind.None ? "" : $" ({step.Effect})";
+            yield return $"still to do{where}: {step.Description}{effect}";
+        }
+    }
+
+    /// <returns>What still differs from the file, a sentence each.</returns>
+    private async Task<IEnumerable<string>> FinishAsync(Plan shown, CancellationToken cancel)
+    {
+        var last = shown;
         for (var further = 0; ; further++)
         {
             var survey = await _surveyor.AgainAsync(cancel);
             var plan = Planner.For(survey);
-            if (further == MostFurtherPlans || !IsWorthwhile(plan, done))
-                return
-                [
-                    .. plan.Problems,
-                    .. plan.Skipped,
-                    .. plan.Steps.Select(step => $"still to do{(step.Host is "" ? "" : $" on {step.Host}")}: {step.Description}"),
-                ];
-            progress.Planned(done = plan);
+            if (further == MostFurtherPlans || !FurtherPlans.MayFollow(plan, shown, last))
+                return LeftOf(plan);
+            progress.Planned(plan);
             await CarryOutAsync(survey, plan, cancel);
+            last = plan;
         }
     }
-
-    /// <summary>A step that has not helped is not repeated: it may drain a node.</summary>
-    private static bool IsWorthwhile(Plan plan, Plan done) =>
-        plan.Steps.Count > 0
-        && plan.Steps.All(step => OfFurtherPlans.Contains(step.Action))
-        && !plan.Steps.Intersect(done.Steps).Any(step => step.Host.Length > 0);
 
     private Task CarryOutAsync(Survey survey, Plan plan, CancellationToken cancel) =>
         new PlanRunner(

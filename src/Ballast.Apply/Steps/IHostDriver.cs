@@ -1,16 +1,29 @@
-using Ballast.Apply.AddOns;
-using Ballast.Apply.Plans;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Rollouts;
+using Ballast.Apply.Agent;
 
 namespace Ballast.Apply.Steps;
 
-/// <summary>Does the work for each step of a stage, and reports it.</summary>
-internal delegate Task ForEachStep(Func<PlanStep, Task> work);
-
-/// <summary>All that differs between machines and the hosts of <c>up</c>: how a host gets its program and credentials.</summary>
-internal interface IHostDriver : IClusterAccess
+/// <summary>All that differs between machines and the hosts of <c>up</c>: how a host gets its program, credentials and settings.</summary>
+internal interface IHostDriver
 {
-    /// <summary>Carries out a stage that installs, creates, joins or upgrades hosts.</summary>
-    Task ProvisionAsync(StepAction action, ForEachStep each, CancellationToken cancel);
+    HostAgents Agents { get; }
+
+    /// <summary>Lets hosts of this role in while <paramref name="joins"/> runs.</summary>
+    Task AdmitAsync(ClusterFileRole role, Func<Task> joins, CancellationToken cancel);
+
+    Task JoinAsync(string host, ClusterFileRole role, CancellationToken cancel);
+
+    /// <summary>Restarts components with their new settings. Only <see cref="ConfirmAsync"/> makes that final.</summary>
+    /// <param name="baseline">Null if nothing is expected to restart.</param>
+    Task ChangeAsync(string host, Remedy remedy, TurnOptions turn, TurnBaseline? baseline, CancellationToken cancel);
+
+    Task ConfirmAsync(string host, Remedy remedy, CancellationToken cancel);
+
+    Task EncryptSecretsAsync(CancellationToken cancel);
+
+    Task StoreEtcdMembersAsync(CancellationToken cancel);
 
     /// <param name="archive">A file on this machine.</param>
     Task LoadImagesAsync(string host, string archive, CancellationToken cancel);

@@ -1,6 +1,7 @@
 using Ballast.Admin.Certificates.Rotation;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.Hosts;
+using Ballast.Admin.Rollouts;
 using Ballast.Admin.Tokens;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
@@ -23,37 +24,55 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
     private readonly ClusterFile _file = inputs.File;
     private readonly EtcdHostSteps _etcd = new(inputs.File, fleet, survey);
 
+    /// <summary>That of the hosts which are joining now.</summary>
+    private JoinTicket? _ticket;
+
     /// <summary>Null unless the plan is that of a <c>reboot</c> or <c>patch</c>.</summary>
     public MaintenanceRun? Maintenance { get; init; }
 
-    public IAgent ControlPlane => fleet.ControlPlane!;
+    public HostAgents Agents => fleet.Agents;
 
-    public IAgent this[string host] => fleet[host].Machine;
-
-    public Task ProvisionAsync(StepAction action, ForEachStep each, CancellationToken cancel) =>
-        action switch
+    /// <summary>The hosts of etcd get their certificates over SSH, and need no token.</summary>
+    public async Task AdmitAsync(ClusterFileRole role, Func<Task> joins, CancellationToken cancel)
+    {
+        if (role == ClusterFileRole.Etcd)
         {
-            StepAction.Install => each(step => InstallAsync(step.Host, cancel)),
-            StepAction.InstallMonitoring => each(step => InstallMonitoringAsync(step.Host, cancel)),
-            StepAction.StartEtcd => each(step => _etcd.StartAsync(step.Host, cancel)),
-            StepAction.JoinEtcd => each(step => _etcd.JoinAsync(step.Host, cancel)),
-            StepAction.StoreEtcdMembers => each(_ =>
-                ControlPlane.AskAsync(new StoreEtcdMembers(ClusterDocuments.Of(_file.Cluster)), cancel)
-            ),
-            StepAction.Init => each(step => InitAsync(step.Host, cancel)),
-            StepAction.Restore => each(step => new RestoreStep(inputs, fleet, survey, _etcd, progress, time).RunAsync(step.Host, cancel)),
-            StepAction.JoinControlPlane or StepAction.JoinWitness or StepAction.JoinWorker => JoinAsync(action, each, cancel),
-            StepAction.UpgradeControlPlane or StepAction.UpgradeEtcd or StepAction.UpgradeWorker => each(s => UpgradeAsync(s.Host, cancel)),
-            StepAction.ConfigureKubelet => each(step => ChangeAsync(step.Host, Remedy.RestartKubelet, cancel)),
-            StepAction.Repair => each(step => ChangeAsync(step.Host, Remedy.Repair, cancel)),
-            StepAction.CleanUp => each(step => ChangeAsync(step.Host, Remedy.CleanUp, cancel)),
-            StepAction.MaintainControlPlane or StepAction.MaintainWorker => each(step => Maintenance!.RunAsync(step.Maintenance!, cancel)),
-            StepAction.EncryptSecrets => each(_ => EncryptSecretsAsync(cancel)),
-            StepAction.AbortMaintenance => each(_ => Maintenance!.AbortAsync(cancel)),
-            _ => throw new InvalidOperationException($"{action} has no work"),
-        };
+            await joins();
+            return;
+        }
+        await new EndpointCheck(_file, fleet.ControlPlane!).RequireAsync(cancel);
+        _ticket = await Agents.ControlPlane.AskAsync(new InviteHosts(WithCertificates: role != ClusterFileRole.Worker), cancel);
+        await joins();
+        await Agents.ControlPlane.AskAsync(new RevokeToken(BootstrapToken.Parse(_ticket.Token).Id), cancel);
+    }
 
-    public Task<string> KubeconfigAsync(CancellationToken cancel) => fleet.KubeconfigAsync(cancel);
+    public Task JoinAsync(string host, ClusterFileRole role, CancellationToken cancel) =>
+        role == ClusterFileRole.Etcd
+            ? _etcd.JoinAsync(host, cancel)
+            : SetUpAsync(
+                fleet[host].Machine,
+                Unfinished.Join,
+                HostSetup.Join(_file, fleet[host].Entry with { Name = host }, _ticket!),
+                cancel
+            );
+
+    public Task StartEtcdAsync(string host, CancellationToken cancel) => _etcd.StartAsync(host, cancel);
+
+    public Task RestoreAsync(string host, CancellationToken cancel) =>
+        new RestoreStep(inputs, fleet, survey, _etcd, progress, time).RunAsync(host, cancel);
+
+    public Task StoreEtcdMembersAsync(CancellationToken cancel) =>
+        Agents.ControlPlane.AskAsync(new StoreEtcdMembers(ClusterDocuments.Of(_file.Cluster)), cancel);
+
+    /// <summary>For a remedy that restarts nothing.</summary>
+    public Task ChangeAsync(string host, Remedy remedy, CancellationToken cancel) =>
+        Agents[host].AskAsync(new ChangeHost(DocumentsOf(host), remedy), cancel);
+
+    public Task ChangeAsync(string host, Remedy remedy, TurnOptions turn, TurnBaseline? baseline, CancellationToken cancel) =>
+        Agents[host].AskAsync(new ChangeHost(DocumentsOf(host), remedy) { Turn = turn, Baseline = baseline }, cancel);
+
+    public Task ConfirmAsync(string host, Remedy remedy, CancellationToken cancel) =>
+        Agents[host].AskAsync(new ConfirmChange(DocumentsOf(host), remedy), cancel);
 
     public async Task LoadImagesAsync(string host, string archive, CancellationToken cancel)
     {
@@ -67,13 +86,13 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
     /// <summary>The machine is its owner's.</summary>
     public Task ReleaseAsync(string host, CancellationToken cancel) => Task.CompletedTask;
 
-    private Task<bool> EncryptSecretsAsync(CancellationToken cancel)
+    public Task EncryptSecretsAsync(CancellationToken cancel)
     {
         var machines = new ClusterMachines(_file, [.. survey.Hosts.Select(host => (SshHost)fleet[host.Name].Machine.Host)]);
         return new MachineRotation(machines, new ProgressSteps(progress), time) { Kind = RotationKind.Secrets }.RunAsync(cancel);
     }
 
-    private async Task InstallAsync(string name, CancellationToken cancel)
+    public async Task InstallAsync(string name, CancellationToken cancel)
     {
         var (host, facts) = (fleet[name], survey.Hosts.First(h => h.Name == name).Facts!);
         await host.Installation.CommitAsync(cancel);
@@ -89,7 +108,7 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
             await host.Installation.AddPackagesAsync(facts.MissingPackages, inputs.Options.Archives, cancel);
     }
 
-    private async Task InstallMonitoringAsync(string name, CancellationToken cancel)
+    public async Task InstallMonitoringAsync(string name, CancellationToken cancel)
     {
         var (host, packages) = (fleet[name], survey.Hosts.First(h => h.Name == name).Facts!.Monitoring.MissingPackages);
         await host.Machine.WriteAsync(Preset, string.Concat(packages.Select(p => $"disable {p}.service\n")), AtomicFile.Public, cancel);
@@ -98,7 +117,7 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
         await host.Machine.AskAsync(new CheckAlertmanager(plan.Monitoring!), cancel);
     }
 
-    private async Task InitAsync(string name, CancellationToken cancel)
+    public async Task InitAsync(string name, CancellationToken cancel)
     {
         var host = fleet[name];
         await _etcd.AdmitAsync(host.Machine, cancel);
@@ -107,43 +126,7 @@ internal sealed class MachineDriver(Inputs inputs, Fleet fleet, Survey survey, P
         await _etcd.FinishAsync(cancel);
     }
 
-    private async Task JoinAsync(StepAction action, ForEachStep each, CancellationToken cancel)
-    {
-        await new EndpointCheck(_file, fleet.ControlPlane!).RequireAsync(cancel);
-        var ticket = await ControlPlane.AskAsync(new InviteHosts(WithCertificates: action != StepAction.JoinWorker), cancel);
-        await each(step => SetUpAsync(fleet[step.Host].Machine, Unfinished.Join, SetupOf(step.Host), cancel));
-        await ControlPlane.AskAsync(new RevokeToken(BootstrapToken.Parse(ticket.Token).Id), cancel);
-
-        HostSetup SetupOf(string name) => HostSetup.Join(_file, fleet[name].Entry with { Name = name }, ticket);
-    }
-
-    /// <summary>
-    /// The checks of its turn are made from here, so that no lock of the host or the cluster is held while storage heals.
-    /// </summary>
-    private async Task UpgradeAsync(string name, CancellationToken cancel)
-    {
-        var isChecked = fleet[name].Entry.IsNode && await CheckAsync();
-        await ChangeAsync(name, Remedy.Upgrade, cancel);
-        if (isChecked && _file.HealthChecks is not [])
-            await CheckAsync();
-
-        async Task<bool> CheckAsync()
-        {
-            if (_file.HealthChecks is [] && fleet[name].Entry.Role != ClusterFileRole.Worker)
-                return false;
-            var check = fleet.ControlPlane!.Ballast.AskAsync(new CheckTurn(name, inputs.Options.TurnFor(_file)), cancel, inTurn: false);
-            if (_file.HealthChecks is not [])
-                await progress.RunAsync(name, "Wait for the health checks", () => check);
-            return await check;
-        }
-    }
-
-    private Task<bool> ChangeAsync(string name, Remedy remedy, CancellationToken cancel) =>
-        this[name]
-            .AskAsync(
-                new ChangeHost(HostDocuments.Of(_file, fleet[name].Entry, name, survey.Cluster), remedy, inputs.Options.DrainTimeout),
-                cancel
-            );
+    private HostDocuments DocumentsOf(string name) => HostDocuments.Of(_file, fleet[name].Entry, name, survey.Cluster);
 
     private static async Task SetUpAsync(Machine machine, Unfinished work, HostSetup setup, CancellationToken cancel)
     {

@@ -6,6 +6,7 @@ using Ballast.Admin.Upgrades;
 using Ballast.Apply;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Agent;
+using Ballast.Apply.Drains;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
 using Ballast.Apply.Steps;
@@ -53,7 +54,7 @@ public sealed class LabApply(
                 ? new AddOnSet(file.AddOns, ingress: null, options) { EnforcesBaseline = false }
                 : new AddOnSet(file.AddOns, ingress: null, options);
         var node = new SurveyedHost("", "", ClusterFileRole.Worker, new());
-        var survey = await new AddOnSurveyor(addOns, DriverOf(null, cancel)).RunAsync(new("", [node]), progress, cancel);
+        var survey = await new AddOnSurveyor(addOns, DriverOf(null, cancel).Agents).RunAsync(new("", [node]), progress, cancel);
         if (new AddOnPlanner(survey).Problems(areHostsChanging: false).ToList() is [_, ..] problems)
             throw new ClusterException(string.Join("; ", problems));
     }
@@ -126,7 +127,8 @@ public sealed class LabApply(
             survey = survey with { Cluster = cluster with { HasOtherConfiguration = true } };
         survey = survey with { Prune = survey.Prune | options.Prune, EncryptSecrets = EncryptSecrets ? true : null };
         if (addOns is not null && survey.Cluster is not null)
-            survey = await new AddOnSurveyor(addOns, driver).RunAsync(survey, progress, cancel);
+            survey = await new AddOnSurveyor(addOns, driver.Agents).RunAsync(survey, progress, cancel);
+        survey = await DrainSurveyor.RunAsync(survey, driver.Agents, cancel);
         var plan = WithRestarts(Planner.For(survey));
         if (plan.Problems.Count > 0)
         {
@@ -151,6 +153,7 @@ public sealed class LabApply(
                         ? step with
                         {
                             Description = $"{step.Description}, and restart what it changes on each host in turn",
+                            Effect = StepEffect.Restarting("what it changes"),
                         }
                         : step
                 ),
@@ -177,7 +180,7 @@ public sealed class LabApply(
         // The cluster does not know these: they never joined, or a run was killed as they left.
         foreach (var host in directory.Load().LeavingHosts)
         {
-            await driver[host.Name].AskAsync(new ResetHost(Force: false), cancel);
+            await driver.Agents[host.Name].AskAsync(new ResetHost(Force: false), cancel);
             await driver.ReleaseAsync(host.Name, cancel);
         }
         return new AddOnPlanner(survey).IsComplete ? plan : throw new ClusterException("not every release matches the file: see above", 3);
@@ -209,7 +212,7 @@ public sealed class LabApply(
     {
         AtomicFile.Write(UnfinishedUpgrade, "", AtomicFile.Public);
         var hosts = new LabHostSet(directory, program, time) { IsInsideUp = true };
-        await new ClusterUpgrade(hosts, program, steps, time) { Turn = options.TurnFor(file?.AddOns.File) }.ApplyAsync(
+        await new ClusterUpgrade(hosts, program, steps, time) { Turn = new() { Drains = false } }.ApplyAsync(
             ConfigurationChange.OfClusterFile(wanted),
             cancel
         );

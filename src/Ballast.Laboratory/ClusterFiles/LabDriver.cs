@@ -8,7 +8,6 @@ using Ballast.Admin.Setup;
 using Ballast.Admin.Upgrades;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Agent;
-using Ballast.Apply.Plans;
 using Ballast.Apply.Steps;
 using Ballast.Backups.Schedules;
 using Ballast.Client;
@@ -28,7 +27,11 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
-    public IAgent ControlPlane { get; set; } = null!;
+    /// <summary>Those of the stage that is under way.</summary>
+    private readonly List<ClusterHost> _joined = [];
+
+    public HostAgents Agents =>
+        field ??= new(() => directory.Load().Hosts.Select(AgentOf)) { KubeconfigAsync = _ => Task.FromResult(Kubeconfig) };
 
     public required IComponents Components { get; init; }
 
@@ -37,31 +40,45 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
 
     private string Kubeconfig => directory.OperatorKubeconfig(directory.Load().Settled);
 
-    public IAgent this[string host] => AgentOf(Named(host));
-
     public IAgent AgentOf(ClusterHost host) =>
-        new HostAgent(directory.Paths(host), program, new Substeps(steps.Warn), time) { Kubeconfig = Kubeconfig, Components = Components };
-
-    public Task<string> KubeconfigAsync(CancellationToken cancel) => Task.FromResult(Kubeconfig);
+        new HostAgent(directory.Paths(host), program, new Substeps(steps.Warn), time)
+        {
+            Name = host.Name,
+            Kubeconfig = Kubeconfig,
+            Components = Components,
+        };
 
     public Task LoadImagesAsync(string host, string archive, CancellationToken cancel) =>
         Components.LoadAsync(KubeletDaemon.CriSocket(directory.Paths(Named(host)))!, archive, cancel);
 
-    public Task ProvisionAsync(StepAction action, ForEachStep each, CancellationToken cancel) =>
-        action switch
-        {
-            StepAction.JoinControlPlane or StepAction.JoinWitness or StepAction.JoinWorker or StepAction.JoinEtcd => JoinAsync(
-                each,
+    /// <summary>Later steps label these Nodes and move pods to them. One that stays NotReady is reported when up ends.</summary>
+    public async Task AdmitAsync(ClusterFileRole role, Func<Task> joins, CancellationToken cancel)
+    {
+        _joined.Clear();
+        await joins();
+        using var api = ClientFactory.Create(Kubeconfig, "ballast");
+        var poll = new Poll(TimeSpan.FromMilliseconds(200), Timeout, time);
+        foreach (var host in _joined.Where(host => host.IsNode))
+            await poll.UntilAsync(
+                async () => await api.Resources<V1Node>().FindAsync(null, host.Name, cancel) is { IsReady: true },
                 cancel
-            ),
-            StepAction.UpgradeControlPlane or StepAction.UpgradeEtcd => each(_ => upgrade()),
-            StepAction.ConfigureKubelet => each(step => ConfigureKubeletAsync(Named(step.Host), cancel)),
-            StepAction.EncryptSecrets => each(_ => EncryptSecretsAsync(cancel)),
-            StepAction.StoreEtcdMembers => each(_ =>
-                SaveAsync(directory.Load() with { Topology = directory.Load().WantedTopology }, cancel)
-            ),
-            _ => throw new InvalidOperationException($"the hosts of up need no {action}"),
-        };
+            );
+    }
+
+    public async Task JoinAsync(string host, ClusterFileRole role, CancellationToken cancel) =>
+        _joined.Add(
+            await ChangeLock.HoldAsync(Kubeconfig, "ballast up", steps, time, (fence, token) => AddAsync(host, fence, token), cancel)
+        );
+
+    /// <summary>The first upgrade changes all hosts, and confirms each as soon as it is healthy.</summary>
+    public Task ChangeAsync(string host, Remedy remedy, TurnOptions turn, TurnBaseline? baseline, CancellationToken cancel) =>
+        remedy == Remedy.Upgrade ? upgrade() : KubeletChangeOf(host).RunAsync(new Substeps(steps.Warn), cancel);
+
+    public Task ConfirmAsync(string host, Remedy remedy, CancellationToken cancel) =>
+        remedy == Remedy.Upgrade ? Task.CompletedTask : KubeletChangeOf(host).ConfirmAsync(cancel);
+
+    public Task StoreEtcdMembersAsync(CancellationToken cancel) =>
+        SaveAsync(directory.Load() with { Topology = directory.Load().WantedTopology }, cancel);
 
     /// <summary>Saves them in the spec. Load balancers in front go with the endpoint that they have served.</summary>
     public async Task FollowEndpointsAsync(CancellationToken cancel)
@@ -99,10 +116,7 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
             Directory.Delete(root, recursive: true);
     }
 
-    private Task ConfigureKubeletAsync(ClusterHost host, CancellationToken cancel) =>
-        KubeletChange.To(Wanted ?? directory.Load().Configuration, directory.HostOf(host), program, Kubeconfig, time).RunAsync(cancel);
-
-    private async Task EncryptSecretsAsync(CancellationToken cancel)
+    public async Task EncryptSecretsAsync(CancellationToken cancel)
     {
         var (hosts, quiet) = (new LabHostSet(directory, program, time) { IsInsideUp = true }, new Substeps(steps.Warn));
         var rotation = new KeyRotation(RotationKind.Secrets, hosts, new KeyBackup(quiet, time).AwaitAsync, quiet, time);
@@ -110,27 +124,12 @@ internal sealed class LabDriver(ClusterDirectory directory, string program, Func
         directory.Save(directory.Load() with { EncryptSecrets = true });
     }
 
-    private async Task JoinAsync(ForEachStep each, CancellationToken cancel)
-    {
-        List<ClusterHost> joined = [];
-        await each(async step =>
-            joined.Add(
-                await ChangeLock.HoldAsync(Kubeconfig, "ballast up", steps, time, (fence, token) => AddAsync(step, fence, token), cancel)
-            )
-        );
-        // Later steps label these Nodes and move pods to them. One that stays NotReady is reported when up ends.
-        using var api = ClientFactory.Create(Kubeconfig, "ballast");
-        var poll = new Poll(TimeSpan.FromMilliseconds(200), Timeout, time);
-        foreach (var host in joined.Where(host => host.IsNode))
-            await poll.UntilAsync(
-                async () => await api.Resources<V1Node>().FindAsync(null, host.Name, cancel) is { IsReady: true },
-                cancel
-            );
-    }
+    private KubeletChange KubeletChangeOf(string host) =>
+        KubeletChange.To(Wanted ?? directory.Load().Configuration, directory.HostOf(Named(host)), program, Kubeconfig, time);
 
-    private async Task<ClusterHost> AddAsync(PlanStep step, WriteFence fence, CancellationToken cancel)
+    private async Task<ClusterHost> AddAsync(string name, WriteFence fence, CancellationToken cancel)
     {
-        var (spec, host) = (directory.Load(), Named(step.Host));
+        var (spec, host) = (directory.Load(), Named(name));
         if (spec.HasNetwork)
             new ClusterNetwork(spec).PlugIn([(host, directory.Paths(host))]);
         using var phases = new ClusterPhases(spec, [host], directory, program, steps, time, Timeout, fence);

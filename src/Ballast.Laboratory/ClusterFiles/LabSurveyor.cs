@@ -41,7 +41,7 @@ internal sealed class LabSurveyor(
         var (survey, agent) = await surveyor.RunAsync(new(spec.Name, inspected), hosts.Select(driver.AgentOf), cancel);
         if (survey.Cluster is not { } cluster)
             return survey;
-        driver.ControlPlane = agent!;
+        driver.Agents.Acting = agent;
         return survey with
         {
             Name = cluster.Name,

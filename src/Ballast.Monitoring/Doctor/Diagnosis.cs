@@ -13,8 +13,6 @@ namespace Ballast.Monitoring.Doctor;
 /// <param name="Findings">At least one for every check, the worst first.</param>
 public sealed record Diagnosis(string Server, string? Version, FailureBudget? Budget, IReadOnlyList<Finding> Findings)
 {
-    public const string CertificatesElsewhere = "certificate files on other machines were not checked";
-
     private const int MaxFindingsPerCheck = 20;
 
     private static readonly ICheck[] All =

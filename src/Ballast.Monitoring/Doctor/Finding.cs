@@ -33,6 +33,10 @@ public sealed record Finding(Severity Severity, string Summary, string Evidence 
     [JsonPropertyOrder(-1)]
     public string Check { get; init; } = "";
 
+    /// <summary>It says only that the files of other hosts could not be seen.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfOtherHosts { get; init; }
+
     public static Finding Of(Problem problem)
     {
         var severity =

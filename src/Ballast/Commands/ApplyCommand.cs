@@ -36,7 +36,7 @@ internal sealed class ApplyCommand
         "How many hosts are prepared at once, and how many workers join at once."
     );
 
-    private readonly Option<int> _maxUnavailable = Limit("--max-unavailable", 1, "How many workers are drained and upgraded at once.");
+    private readonly Option<int> _maxUnavailable = Limit("--max-unavailable", 1, "How many workers are changed at once, after the first.");
 
     private readonly Option<string> _drainTimeout = MaintenanceCommand.DrainTimeout();
     private readonly Option<string[]> _packages = new("--package")

@@ -35,6 +35,8 @@ internal sealed class ApplyConsole(TextWriter plans, TimeProvider time) : IApply
         foreach (var step in plan.Steps)
         {
             plans.WriteLine($"  {step.Host.PadRight(width)}   {step.Description}");
+            if (EffectLine(step) is { Length: > 0 } effect)
+                plans.WriteLine($"  {"".PadRight(width)}   → {effect}");
             foreach (var line in ShowsDiffs ? step.Diff ?? [] : [])
                 plans.WriteLine($"  {"".PadRight(width)}     {line}");
         }
@@ -104,6 +106,12 @@ internal sealed class ApplyConsole(TextWriter plans, TimeProvider time) : IApply
     /// <summary>It begins with a line break.</summary>
     public static string IngressLine(IReadOnlyList<string>? addresses) =>
         addresses is [_, ..] ? $"\n  ingress      {string.Join(", ", addresses)}, ports 80 and 443" : "";
+
+    private static string EffectLine(PlanStep step)
+    {
+        var canary = step.CanarySeconds > 0 ? $"; as the canary, it is watched for {step.CanarySeconds} s" : "";
+        return $"{step.Effect}{canary}".TrimStart(';', ' ');
+    }
 
     private static string Describe(BackupSummary? backups) =>
         backups is null

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ballast.Admin;
 using Ballast.Admin.Pki;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Revocations;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Linux;
@@ -40,7 +41,7 @@ internal sealed class UserKubeconfig
         );
 
     /// <param name="folder">Gets the file.</param>
-    public async Task<int> IssueAsync(CredentialHosts hosts, string folder, string flags, ParseResult result, CancellationToken cancel)
+    public async Task<int> IssueAsync(HostAgents hosts, string folder, string flags, ParseResult result, CancellationToken cancel)
     {
         var (user, groups, ttl) = (result.GetValue(_user)!, result.GetValue(_groups) ?? [], result.GetValue(_ttl) ?? "24h");
         if (

@@ -19,9 +19,10 @@ public sealed class HostRolloutTests
         using var folder = new TemporaryFolder();
         var host = new Host(leader.Name, IPAddress.Loopback, new HostPaths(folder.Path));
         Directory.CreateDirectory(host.Paths.Manifests);
-        await File.WriteAllTextAsync(host.Paths.Manifest("etcd"), "new", Cancel);
-        new ManifestBackups(host.Paths).Keep("etcd", "old");
-        var rollout = new HostRollout(host, new("", "", [], () => cluster.CreateClient(), ""), TimeProvider.System);
+        await File.WriteAllTextAsync(host.Paths.Manifest("etcd"), "old", Cancel);
+        var journal = new ChangeJournal(host.Paths);
+        journal.Write(host.Paths.Manifest("etcd"), "new", UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        var rollout = new HostRollout(host, new("", "", [], () => cluster.CreateClient(), ""), TimeProvider.System) { Journal = journal };
 
         var refused = await Assert.ThrowsAsync<ClusterException>(() => rollout.PutBackAsync(Cancel));
 

@@ -54,9 +54,10 @@ public sealed class RolloutDrainTests
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
 
         var clock = new MovableClock();
-        var manifests = new HostRollout(host, scope, clock);
+        var manifests = new HostRollout(host, scope, clock) { Journal = new(host.Paths) };
+        // As release 0.12.0 has left it.
         if (isUndo)
-            new ManifestBackups(host.Paths).Keep("etcd", "new");
+            AtomicFile.Write(Path.Combine(host.Paths.Kubernetes, "tmp/kubeadm-backup-manifests/etcd.yaml"), "new", AtomicFile.Secret);
 
         var rollout = isUndo ? manifests.PutBackAsync(stop.Token) : manifests.RunAsync((_, _) => "new", stop.Token);
         var written = Eventually.TrueAsync(() => rollout.IsCompleted || File.ReadAllText(host.Paths.Manifest("etcd")) == "new");

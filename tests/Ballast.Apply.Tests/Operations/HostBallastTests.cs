@@ -42,7 +42,7 @@ public sealed class HostBallastTests
         await scripted.StartAsync(
             """
             [ "$BALLAST_MESSAGES $*" = "json apply-agent" ]
-            grep -q ReadEtcdKey
+            grep -qE "ReadEtcdKey|DescribeKeys"
             flock -n /run/ballast-apply.command true || echo '{"level":"warning","text":"in turn"}' >&2
             echo '{"level":"error","text":"no","hint":"wait"}' >&2; exit 1
             """,
@@ -53,7 +53,7 @@ public sealed class HostBallastTests
 
         var installed = await Assert.ThrowsAsync<ClusterException>(() => ballast.AskAsync(new ReadEtcdKey(), Cancel));
         ballast.OwnBuild = "/usr/local/bin/ballast";
-        var own = await Assert.ThrowsAsync<ClusterException>(() => ballast.AskAsync(new ReadEtcdKey(), Cancel, inTurn: false));
+        var own = await Assert.ThrowsAsync<ClusterException>(() => ballast.AskAsync(new DescribeKeys(), Cancel));
 
         Assert.Equal(("cp1: no", "on cp1: wait"), (installed.Message, installed.Hint));
         Assert.Equal(("no", "wait"), (own.Message, own.Hint));

@@ -116,7 +116,7 @@ public sealed class MachineStatusTests : IAsyncLifetime
     {
         HostAnswer<Diagnosis>[] views =
         [
-            Answer(0, Diagnosis(("certificates", Severity.Unknown, Monitoring.Doctor.Diagnosis.CertificatesElsewhere))),
+            Answer(0, Diagnosis(("certificates", Severity.Unknown, "certificate files on other machines were not checked"))),
         ];
 
         Assert.Equal(Severity.Ok, With(Answer(3, new ClusterStatus("w1", "", "", ""))));

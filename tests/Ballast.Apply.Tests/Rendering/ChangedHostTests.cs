@@ -56,7 +56,10 @@ public sealed class ChangedHostTests : IDisposable
                     .Count() == 1
             );
 
-        Assert.Equal(["VirtualAddress", "Bgp", "AdditionalEndpoints", "WireGuard"], constant.Select(property => property.Name));
+        Assert.Equal(
+            ["VirtualAddress", "Bgp", "AdditionalEndpoints", "FormerIssuers", "WireGuard"],
+            constant.Select(property => property.Name)
+        );
     }
 
     [Theory]

@@ -76,8 +76,10 @@ internal sealed class FolderHost : IDisposable
     {
         var plan = Plan(file);
         var said = string.Join('\n', [.. plan.Problems, .. plan.Warnings, .. plan.Skipped]);
+        var shown = plan;
         for (var round = 0; round < 2 && plan.Steps.Count > 0; round++, plan = Plan(file))
         {
+            Assert.True(round == 0 || FurtherPlans.MayFollow(plan, shown, shown), string.Join('\n', plan.Steps.Select(step => step.Key)));
             foreach (var step in plan.Steps)
                 await RunAsync(step.Action, file);
         }

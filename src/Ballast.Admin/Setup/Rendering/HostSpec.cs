@@ -19,6 +19,9 @@ public sealed record HostSpec(ClusterConfiguration Cluster, Host Host, HostState
     /// <summary>Null leaves out the kubelet's files, and all units.</summary>
     public Daemon? Kubelet { get; init; }
 
+    /// <summary>What its kubelet is about to get; null if that keeps the configuration that it has.</summary>
+    public string? NextKubeletConfiguration { get; init; }
+
     /// <summary>The members that its components connect to; null for those that they have.</summary>
     public IReadOnlyList<string>? EtcdUrls { get; init; }
 

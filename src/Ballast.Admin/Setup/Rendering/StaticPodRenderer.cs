@@ -66,8 +66,11 @@ public sealed class StaticPodRenderer(HostSpec spec)
             .With([.. _cluster.ApiServerArguments.Where(flag => flag.Key is "tls-min-version" or "tls-cipher-suites")]);
 
     /// <summary>It takes its resolvers from the kubelet beside it.</summary>
-    public StaticPod KubeProxy() =>
-        HostProxy.Pod(_cluster with { KubeletConfiguration = spec.State.KubeletConfiguration ?? _cluster.KubeletConfiguration }, _host);
+    public StaticPod KubeProxy()
+    {
+        var kubelet = spec.NextKubeletConfiguration ?? spec.State.KubeletConfiguration ?? _cluster.KubeletConfiguration;
+        return HostProxy.Pod(_cluster with { KubeletConfiguration = kubelet }, _host);
+    }
 
     /// <param name="seeds">The initial backends; null for the host's own API server and the endpoint.</param>
     public StaticPod LoadBalancer(IReadOnlyList<string>? seeds, bool isControlPlane) =>
@@ -133,7 +136,7 @@ public sealed class StaticPodRenderer(HostSpec spec)
         )
             .With(ManifestVersion.FlagsOf(pod.Component, spec.VersionOf?.Invoke(pod.Component) ?? _cluster.ServedVersion))
             .With(CisProfile.FlagsOf(pod.Component, _cluster, _paths))
-            .With(_cluster.ArgumentsOf(pod.Component));
+            .With(pod.Component == "kube-apiserver" ? ServiceAccountIssuers.ArgumentsOf(_cluster) : _cluster.ArgumentsOf(pod.Component));
 
     private StaticPod WithAnnotationsOfOthers(StaticPod pod, V1Pod old)
     {

@@ -1,6 +1,7 @@
 using Ballast.Admin;
 using Ballast.Admin.Rollouts;
 using Ballast.ApiMachinery.Selectors;
+using Ballast.Apply.Drains;
 using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
@@ -29,7 +30,7 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
 
     public async Task TryAsync(CancellationToken cancel)
     {
-        List<(string Node, Guarded Budget)> crowded = [];
+        List<(string Node, GuardedPods Budget)> crowded = [];
         foreach (var budget in await ListAsync(cancel))
         {
             if (FailsOnlyHere(budget.Budget))
@@ -41,18 +42,14 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
             await DrainAsync(onNode.Key, [.. onNode], cancel);
     }
 
-    private async Task<List<Guarded>> ListAsync(CancellationToken cancel)
+    private async Task<List<GuardedPods>> ListAsync(CancellationToken cancel)
     {
-        List<Guarded> all = [];
+        List<GuardedPods> all = [];
         var budgets = await api.Resources<V1PodDisruptionBudget>().ListAsync(ListScope.All, cancel);
         foreach (var inNamespace in budgets.Items.GroupBy(budget => budget.Namespace()))
         {
             var pods = (await _pods.ListAsync(new(inNamespace.Key), cancel)).Items.Where(IsInTheWay).ToList();
-            all.AddRange(
-                from budget in inNamespace
-                let selector = LabelSelector.From(budget.Spec.Selector)
-                select new Guarded(budget, [.. pods.Where(pod => selector.Matches(pod.Metadata.Labels))])
-            );
+            all.AddRange(inNamespace.Select(budget => GuardedPods.Of(budget, pods)));
         }
         return all;
 
@@ -67,7 +64,7 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
 
     private static bool HasFailed(V1PodDisruptionBudget? budget) => budget?.Status?.Conditions?.Any(c => c.Reason == "SyncFailed") == true;
 
-    private async Task<bool> IsRefusedAtOnceAsync(Guarded budget, CancellationToken cancel)
+    private async Task<bool> IsRefusedAtOnceAsync(GuardedPods budget, CancellationToken cancel)
     {
         var (nodes, why) = (new SortedSet<string>(StringComparer.Ordinal), "");
         // The answer depends only on which budgets select a pod, and on whether it is Ready.
@@ -84,7 +81,7 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
     }
 
     /// <summary>The node with most of the budget's pods, if they cannot all go at once.</summary>
-    private string? CrowdedNodeOf(Guarded budget)
+    private string? CrowdedNodeOf(GuardedPods budget)
     {
         var fullest = budget.Pods.GroupBy(pod => pod.Spec.NodeName).MaxBy(pods => pods.Count());
         if (fullest is null || fullest.Count() <= budget.Budget.Status?.DisruptionsAllowed)
@@ -100,7 +97,7 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
         && pod.Spec is { SchedulerName: "default-scheduler", ResourceClaims: null or [] }
         && pod.Spec.Volumes?.Any(volume => volume.Ephemeral is not null) != true;
 
-    private async Task DrainAsync(string node, IReadOnlyList<Guarded> budgets, CancellationToken cancel)
+    private async Task DrainAsync(string node, IReadOnlyList<GuardedPods> budgets, CancellationToken cancel)
     {
         var cordon = new NodeCordon(api, node);
         await cordon.SetAsync(cancel);
@@ -113,7 +110,7 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
         );
     }
 
-    private async Task EmptyAsync(string node, Guarded budget, CancellationToken cancel)
+    private async Task EmptyAsync(string node, GuardedPods budget, CancellationToken cancel)
     {
         foreach (var pod in budget.Pods.Where(pod => pod.Spec.NodeName == node))
         {
@@ -127,7 +124,7 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
     }
 
     /// <summary>Why the scheduler finds no node for one of the budget's new pods; null if there is no such pod.</summary>
-    private async Task<string?> StuckAsync(Guarded budget, CancellationToken cancel)
+    private async Task<string?> StuckAsync(GuardedPods budget, CancellationToken cancel)
     {
         var selector = LabelSelector.From(budget.Budget.Spec.Selector);
         var waiting = await _pods.ListAsync(new(budget.Budget.Namespace(), FieldSelector: "spec.nodeName="), cancel);
@@ -165,7 +162,7 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
         }
     }
 
-    private void Block(Guarded budget, string nodes, string why)
+    private void Block(GuardedPods budget, string nodes, string why)
     {
         lock (Findings)
         {
@@ -174,20 +171,5 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
             else
                 Findings.Add(new("drain", Breaks: true, Budgets, budget.Name, $"blocks {nodes}: {why}"));
         }
-    }
-
-    /// <param name="Pods">Those that a drain has to ask it for.</param>
-    private sealed record Guarded(V1PodDisruptionBudget Budget, IReadOnlyList<V1Pod> Pods)
-    {
-        public string Name => $"{ObjectKey.Of(Budget)}";
-
-        /// <summary>
-        /// The custom kind that owns it or its pods. Rook, Longhorn and databases change such a budget when a node is cordoned.
-        /// </summary>
-        public string? Operator =>
-            Pods.SelectMany(pod => pod.OwnerReferences() ?? [])
-                .Concat(Budget.OwnerReferences() ?? [])
-                .FirstOrDefault(owner => owner.ApiVersion.Contains('.', StringComparison.Ordinal))
-                ?.Kind;
     }
 }

@@ -26,10 +26,13 @@ internal sealed class CertificatesCheck : ICheck
         if (!cluster.Remedies.IsLocal)
             yield return new(
                 Severity.Unknown,
-                Diagnosis.CertificatesElsewhere,
+                "certificate files on other machines were not checked",
                 "serving certificates and those on this machine were",
                 cluster.Remedies.Choose("certs check-expiration", "kubeadm certs check-expiration", "k3s certificate check")
-            );
+            )
+            {
+                IsOfOtherHosts = true,
+            };
     }
 
     public static Finding Judge(CertificateStatus certificate, DateTimeOffset now, Remedies remedies)

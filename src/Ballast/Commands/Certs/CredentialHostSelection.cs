@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Revocations;
 
 namespace Ballast.Commands.Certs;
@@ -6,7 +7,7 @@ namespace Ballast.Commands.Certs;
 internal static class CredentialHostSelection
 {
     /// <param name="flags">What a follow-up command needs to select the same cluster.</param>
-    public delegate Task<int> OnHosts(CredentialHosts hosts, string flags, ParseResult result, CancellationToken cancel);
+    public delegate Task<int> OnHosts(HostAgents hosts, string flags, ParseResult result, CancellationToken cancel);
 
     /// <summary>One action for a cluster of <c>up</c>, for this machine, and for <c>-f</c>.</summary>
     public static Command OnCredentialHosts(this Command command, OnHosts run)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ballast.Admin;
+using Ballast.Apply.Agent;
 using Ballast.Apply.Revocations;
 
 namespace Ballast.Commands.Certs;
@@ -37,7 +38,7 @@ internal static class ListCommand
         );
 
     /// <summary>For the end of a rotation, which has succeeded whatever happens here.</summary>
-    public static async Task WriteSurvivorsAsync(CredentialHosts hosts, string flags, CancellationToken cancel)
+    public static async Task WriteSurvivorsAsync(HostAgents hosts, string flags, CancellationToken cancel)
     {
         try
         {

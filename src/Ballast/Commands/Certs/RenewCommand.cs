@@ -44,6 +44,7 @@ internal static class RenewCommand
                     foreach (var name in await renewal.RenewAsync(wanted, result.GetValue(due), cancel))
                     {
                         Console.WriteLine($"{host.Name}: {name} renewed");
+                        JsonMessages.TryWrite(CommandMessage.Result, name, MessageCodes.CertificateRenewed);
                         renewed++;
                     }
                     external.AddRange(renewal.External(wanted));

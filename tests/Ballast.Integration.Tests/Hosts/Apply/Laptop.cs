@@ -27,12 +27,16 @@ internal static class Laptop
         public Task DescribeAsync(IEnumerable<string> entries, string more) =>
             laptop.WriteClusterFileAsync($"name: prod\nhosts:\n{string.Join('\n', entries)}\n{more}\n");
 
+        /// <summary>Fails also if the run does more than its dry run has shown.</summary>
         /// <returns>The steps that it took, like <c>Install w1, JoinWorker w1</c>.</returns>
         public async Task<string> ApplyAsync(string flags = "", int code = 0, string program = "ballast")
         {
-            var result = await laptop.RunAsync($"{program} apply -f cluster.yaml -o json {flags}", limit: TimeSpan.FromMinutes(15));
+            var command = $"{program} apply -f cluster.yaml -o json {flags}";
+            var audit = flags.Contains("--dry-run", StringComparison.Ordinal) ? null : await EffectAudit.BeginAsync(laptop, command);
+            var result = await laptop.RunAsync(command, limit: TimeSpan.FromMinutes(15));
             laptop.Site.Print($"apply {flags}\n{result.Error}");
             Assert.True(result.Code == code, $"exit code {result.Code}\n{result.Output}");
+            await (audit?.EndAsync() ?? Task.CompletedTask);
             return string.Join(
                 ", ",
                 JsonNode.Parse(result.Output)!["plan"]!["steps"]!.AsArray().Select(s => $"{s!["action"]} {s["host"]}".Trim())
@@ -72,6 +76,16 @@ internal static class Laptop
                 await apply.WaitForExitAsync(CancellationToken.None);
                 laptop.Site.Print($"{command} is killed\n{string.Join('\n', lines)}");
             }
+        }
+
+        /// <summary>Begins a run, and kills its part on a machine as soon as a script there has ended.</summary>
+        public async Task InterruptApplyAsync(DebianMachine machine, string script)
+        {
+            var killing = machine.RunAsync($"{script}; until pkill -KILL -f 'ballast apply-agen[t]'; do sleep 0.02; done");
+            await laptop.BallastAsync("apply", code: 1);
+            // A run may end by itself first, and the next one must not be killed.
+            await machine.RunAsync("pkill -f 'until pkil[l]'");
+            await killing;
         }
 
         public async Task<string> KubectlAsync(string arguments, string? input = null) =>

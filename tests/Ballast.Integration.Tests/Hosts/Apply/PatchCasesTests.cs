@@ -114,10 +114,9 @@ public sealed class PatchCasesTests
         await _laptop.DescribeAsync([_machine], $"backups: {{enabled: false}}\n{Check}\n{Flag}");
         Assert.Matches("does not hold for Node cp1", await _laptop.BallastAsync("reboot --yes", code: 1));
         await _laptop.BallastAsync("reboot --abort");
-        Assert.Matches("does not hold for Node cp1", await _laptop.BallastAsync("apply", code: 1));
 
-        await _laptop.KubectlAsync("label node cp1 healed=yes");
-        Assert.Equal("UpgradeControlPlane cp1", await _laptop.ApplyAsync("--drain-timeout 1m"));
+        // A flag drains nothing, and may be what mends the fault.
+        Assert.Matches("fails already.*does not hold for Node cp1", await _laptop.BallastAsync("apply"));
     }
 
     private async Task<string> PatchAsync(string flags = "--dry-run", int code = 0)

@@ -45,6 +45,69 @@ public sealed class VirtualMachineTests
     }
 
     [Fact]
+    public async Task A_clone_whose_link_comes_up_late_starts_no_pod_and_is_named()
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 w1 w2");
+        var (worker, clone) = (machines[1], machines[2]);
+        await laptop.DescribeAsync(machines[..2], await new VisitedApplication(laptop).WriteFilesAsync());
+        await laptop.ApplyAsync();
+        await laptop.KubectlAsync("rollout status deployment/web");
+        var (nodes, containers) = (await laptop.KubectlAsync(Nodes), await worker.MustAsync("pgrep -x httpd"));
+
+        await CloneAsync(laptop, worker, clone);
+        await clone.MustAsync(
+            $"""
+            nft 'add table ip late; add chain ip late out {"{ type filter hook output priority 0; }"}'
+            nft add rule ip late out ip daddr {"{"} {machines[0].Address}, {worker.Address}, {Laptop.VirtualAddress} {"}"} drop
+            systemctl start kubelet
+            until grep -q 'address: {clone.Address}' /var/lib/kubelet/config.yaml && pgrep -x load-balancer; do sleep 1; done
+            nft delete table ip late
+            """
+        );
+
+        await TestCluster.EventuallyAsync(
+            async () => Regex.IsMatch((await laptop.RunAsync("ballast status -f cluster.yaml")).Output, $"clone of w1.*{clone.Address}"),
+            Laptop.Timeout,
+            "status names the clone"
+        );
+        await clone.MustAsync("while pgrep 'httpd|load-balancer|kube-proxy'; do sleep 1; done");
+        Assert.Matches("is a clone of w1", (await clone.RunAsync("ballast status 2>&1")).Output);
+        Assert.Equal("", await clone.MustAsync("ls /var/log/pods | grep web || true"));
+        await clone.MustAsync("ballast reset --yes");
+        Assert.Equal((nodes, containers), (await laptop.KubectlAsync(Nodes), await worker.MustAsync("pgrep -x httpd")));
+        laptop.Site.HasPassed = true;
+    }
+
+    [Fact]
+    public async Task A_control_plane_from_a_backup_of_its_machine_moves_to_a_new_address()
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1 cp2 witness3");
+        var (first, more) = (machines[0], $"virtualAddress: {Laptop.VirtualAddress}\nbackups: {{enabled: false}}");
+        await laptop.DescribeAsync(machines, more);
+        await laptop.ApplyAsync();
+        // The leader must outlast it, and so remember what it has acknowledged.
+        await first.MustAsync("systemctl stop ballast-host; cp -a /var/lib/etcd /var/lib/backup");
+        await first.RebootAsync();
+        await TestCluster.EventuallyAsync(
+            async () => (await laptop.RunAsync("ballast status -f cluster.yaml")).Code == 0,
+            Laptop.Timeout,
+            "it is back"
+        );
+        await laptop.KubectlAsync("create configmap since");
+
+        await first.MustAsync("systemctl stop ballast-host; rm -r /var/lib/etcd; mv /var/lib/backup /var/lib/etcd");
+        await first.SwitchOffAsync();
+        await laptop.MoveAsync(1, first);
+        await laptop.DescribeAsync(machines, more);
+
+        Assert.Contains("Move cp1", await laptop.ApplyAsync(), StringComparison.Ordinal);
+        await laptop.KubectlAsync($"--server https://{first.Address}:6443 get configmap since");
+        laptop.Site.HasPassed = true;
+    }
+
+    [Fact]
     public Task A_control_plane_with_an_old_key_serves_nobody_until_apply_mends_it() =>
         RevertAcrossAsync("keys rotate service-accounts --force", readyz: "service-account-key failed");
 

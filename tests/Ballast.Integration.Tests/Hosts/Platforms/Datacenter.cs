@@ -13,6 +13,8 @@ internal sealed class Datacenter(string root, RoutedNetwork network) : IAsyncDis
 
     public RoutedNetwork Network => network;
 
+    public IReadOnlyList<DebianMachine> Machines => _machines;
+
     /// <summary>The files of the machines that are added from now on: a folder, or an overlay's layers.</summary>
     public string Root { get; set; } = root;
 

@@ -1,0 +1,217 @@
+using System.Globalization;
+using System.Net;
+using Ballast.Admin.Configuration;
+using Ballast.Admin.Files;
+using Ballast.Admin.Hosts;
+using Ballast.Admin.Manifests;
+using Ballast.Admin.Phases;
+using Ballast.Admin.Rollouts;
+using Ballast.Admin.Setup.Rendering;
+using Ballast.ComponentBase.Configuration;
+
+namespace Ballast.Admin.Upgrades;
+
+/// <summary>
+/// The flags that running things depend on. It compares what a host runs with what it would get, so it does not matter whether a field, an
+/// extra argument or a patch asks for the change.
+/// </summary>
+/// <remarks>
+/// A flag belongs here if a turn would not notice the harm, or could not undo it. One that only keeps its component from starting does not.
+/// </remarks>
+public sealed class BreakingChanges(HostSpec wanted)
+{
+    private const string ApiServer = "kube-apiserver";
+    private const string Controllers = "kube-controller-manager";
+    private const string Restore = "restore a backup onto new machines";
+    private const string Anew = "take the host out of the file, apply with --prune=hosts, and add it again";
+    private const string Bundle = "first name a file that has the old one too, or run ballast certs rotate-ca";
+    private const string Rotate = "add the new key to --service-account-key-file in a run of its own, or run ballast keys rotate";
+
+    private readonly HostPaths _paths = wanted.Host.Paths;
+
+    /// <summary>Whether the cluster has other control planes.</summary>
+    public bool HasPeers { get; init; }
+
+    /// <summary>Whether the administrator has taken the node out of service.</summary>
+    public bool IsCordoned { get; init; }
+
+    /// <summary>A sentence for each in the static pods, with the way to get there.</summary>
+    public IReadOnlyList<string> Find()
+    {
+        var components = wanted.Components.Where(wanted.State.Manifests.ContainsKey).ToList();
+        List<string> found = [];
+        if (components.Contains("etcd"))
+            found.AddRange(Sentences("etcd", OfEtcd));
+        if (components.Contains(ApiServer))
+            found.AddRange(Sentences(ApiServer, OfApiServer));
+        if (components.Contains(Controllers))
+            found.AddRange(Sentences(Controllers, OfControllerManager));
+        foreach (var elected in components.Intersect([Controllers, "kube-scheduler"]))
+            found.AddRange(Sentences(elected, flag => OfElection(elected, flag)));
+        return found;
+    }
+
+    /// <summary>Apart from the rest, because the way there takes one node at a time, while the others keep their settings.</summary>
+    public IReadOnlyList<string> FindInKubelet() =>
+        wanted.Kubelet is null || FileChecks.IsMissing(_paths.KubeletFlags) ? [] : [.. Sentences("kubelet", OfKubelet)];
+
+    /// <exception cref="ClusterException">There is one.</exception>
+    internal void Refuse()
+    {
+        if (Find() is [_, ..] found)
+            throw new ClusterException($"{wanted.Host.Name}: {string.Join("; ", found)}; no host was changed", 2);
+    }
+
+    private IEnumerable<Refusal> OfEtcd(Func<string, FlagChange> flag)
+    {
+        var data = flag("data-dir");
+        if (IsOtherFolder(data))
+            yield return new("data-dir", "the member would start without its data", MoveAndLink("data"));
+        if (IsOtherFolder(flag("wal-dir").Or([.. data.Before.Select(folder => Path.Combine(folder, "member/wal"))])))
+            yield return new("wal-dir", "the member would start without its log", MoveAndLink("log"));
+        if (flag("name").IsChanged)
+            yield return new("name", "the member is found by its host's name", "add the host again under the name that you want");
+        if (flag("initial-advertise-peer-urls").IsChanged)
+            yield return new("initial-advertise-peer-urls", "the other members keep the old URL", "change the host's address in the file");
+        if (flag("force-new-cluster") is { IsChanged: true, After: [.., not "false"] })
+            yield return new("force-new-cluster", "every member would found a cluster of its own", "run ballast etcd recover");
+        if (flag("quota-backend-bytes") is { IsChanged: true, After: [.., var quota] } && IsBelowDatabase(quota, data.Before))
+            yield return new("quota-backend-bytes", "the database is larger, so etcd would refuse all writes", "run ballast etcd defrag");
+
+        static string MoveAndLink(string what) =>
+            $"on one host at a time, stop the member, move its {what} there, leave a symbolic link in the old place, and start it";
+    }
+
+    private IEnumerable<Refusal> OfApiServer(Func<string, FlagChange> flag)
+    {
+        var issuers = flag(ServiceAccountIssuers.Flag);
+        // The way back from a change that was never confirmed stays open.
+        if (issuers.Before is [var signer, ..] && !issuers.After.Contains(signer) && !new ChangeJournal(_paths).IsOpen)
+            yield return new(ServiceAccountIssuers.Flag, "the tokens of running pods would get 401", $"list {signer} after the new one");
+        var audiences = flag("api-audiences").Items;
+        audiences = new(
+            audiences.Before is [] ? issuers.Before : audiences.Before,
+            audiences.After is [] ? issuers.After : audiences.After
+        );
+        if (flag("api-audiences").IsChanged && !audiences.Overlaps)
+            yield return new("api-audiences", "the tokens of running pods would get 401", $"list {audiences.Before[0]} there too");
+        var keys = flag("service-account-key-file");
+        if (!keys.KeepsAPemBlock)
+            yield return new("service-account-key-file", "the tokens of running pods would get 401", Rotate);
+        else if (HasPeers && keys.PemBlocks.IsChanged && flag("service-account-signing-key-file").PemBlocks.IsChanged)
+            yield return new("service-account-signing-key-file", "the other API servers would refuse its tokens", Rotate);
+        foreach (var name in ((string[])["client-ca-file", "requestheader-client-ca-file"]).Where(name => !flag(name).KeepsAPemBlock))
+            yield return new(name, "the certificates that clients have would be refused", Bundle);
+        if (flag("requestheader-allowed-names").Items is { IsGivenBothTimes: true, Overlaps: false, After: not [""] } names)
+            yield return new("requestheader-allowed-names", "aggregated APIs would refuse the API servers", $"list {names.Before[0]} too");
+        if (flag("etcd-prefix").Or(ControlPlaneManifests.DefaultEtcdPrefix).IsChanged)
+            yield return new("etcd-prefix", "the cluster would look empty, and kubelets would stop all pods", "make a new cluster");
+        if (!flag("encryption-provider-config").KeepsEncryptionKeys)
+            yield return new(
+                "encryption-provider-config",
+                "what is encrypted could not be read",
+                "name a file that has the old key last, and rewrite all objects"
+            );
+        if (!flag("service-cluster-ip-range").KeepsRanges)
+            yield return new("service-cluster-ip-range", "Services have their addresses from it", "add a ServiceCIDR");
+        if (flag("authorization-mode").Items is { IsGivenBothTimes: true } modes && !modes.After.Contains("AlwaysAllow"))
+        {
+            foreach (var lost in modes.Before.Intersect(["Node", "RBAC"]).Except(modes.After))
+                yield return new("authorization-mode", $"the cluster's own components need {lost}", $"list {lost} there too");
+        }
+        if (flag("advertise-address") is { IsChanged: true, After: [.., var address] } && !IsOwn(address))
+            yield return new("advertise-address", "pods reach the API there", "give this machine that address");
+    }
+
+    private static IEnumerable<Refusal> OfControllerManager(Func<string, FlagChange> flag)
+    {
+        if (!flag("cluster-cidr").KeepsRanges)
+            yield return new("cluster-cidr", "nodes and pods have their addresses from it", "make a new cluster");
+        if (!flag("service-cluster-ip-range").KeepsRanges)
+            yield return new("service-cluster-ip-range", "Services have their addresses from it", "add a ServiceCIDR");
+        if (!flag("root-ca-file").KeepsAPemBlock)
+            yield return new("root-ca-file", "pods would no longer trust the API servers", Bundle);
+    }
+
+    private IEnumerable<Refusal> OfElection(string component, Func<string, FlagChange> flag)
+    {
+        if (!HasPeers)
+            yield break;
+        if (flag("leader-elect") is { IsChanged: true, After: [.., "false"] })
+            yield return new("leader-elect", "every control plane would lead", "run only one control plane");
+        if (flag("leader-elect-resource-namespace").Or("kube-system").IsChanged)
+            yield return new("leader-elect-resource-namespace", "two would lead during the rollout", Restore);
+        if (flag("leader-elect-resource-name").Or(component).IsChanged)
+            yield return new("leader-elect-resource-name", "two would lead during the rollout", Restore);
+    }
+
+    private IEnumerable<Refusal> OfKubelet(Func<string, FlagChange> flag)
+    {
+        foreach (var name in (string[])["root-dir", "hostname-override", "static-pod-runtime-endpoint", "config", "kubeconfig"])
+        {
+            if (flag(name) is { IsGivenBothTimes: true, IsChanged: true })
+                yield return new(name, "it would no longer know the pods that run", Anew);
+        }
+        if (flag("pod-manifest-path").Or(_paths.Manifests).IsChanged)
+            yield return new("pod-manifest-path", "it would stop the host's static pods", $"put your manifests into {_paths.Manifests}");
+        if (flag("node-ip").Items is { IsGivenBothTimes: true, Overlaps: false })
+            yield return new("node-ip", "other nodes route to it", "change the host's address in the file");
+        var driver = flag("cgroup-driver") is { Before: [], After: [] }
+            ? KubeletField("cgroupDriver").Or("systemd")
+            : flag("cgroup-driver");
+        var root = flag("cgroup-root") is { Before: [], After: [] } ? KubeletField("cgroupRoot").Or("/") : flag("cgroup-root");
+        const string Drain = "drain the node, apply, reboot it, and uncordon it";
+        if (driver.IsChanged && !IsCordoned)
+            yield return new("cgroup-driver", "running pods stay in their cgroups", Drain);
+        if (root is { IsGivenBothTimes: true, IsChanged: true } && !IsCordoned)
+            yield return new("cgroup-root", "running pods stay in their cgroups", Drain);
+    }
+
+    private static bool IsOtherFolder(FlagChange folder) =>
+        folder is { Before: [.., var before], After: [.., var after] }
+        && MountPoints.RealPath(before).TrimEnd('/') != MountPoints.RealPath(after).TrimEnd('/');
+
+    private static bool IsBelowDatabase(string quota, IReadOnlyList<string> dataDir) =>
+        long.TryParse(quota, CultureInfo.InvariantCulture, out var bytes)
+        && bytes > 0
+        && dataDir.Select(folder => new FileInfo(Path.Combine(folder, "member/snap/db"))).Any(file => file.Exists && file.Length > bytes);
+
+    private bool IsOwn(string text) =>
+        IPAddress.TryParse(text, out var address) && (address.Equals(wanted.Host.Address) || AddressChange.IsOfThisMachine(address));
+
+    private FlagChange KubeletField(string name)
+    {
+        return new(
+            ValueIn(wanted.State.KubeletConfiguration),
+            ValueIn(wanted.NextKubeletConfiguration ?? wanted.State.KubeletConfiguration)
+        );
+
+        string[] ValueIn(string? text) => ConfigurationFile.Parse(text ?? "", "").Document()[name].Text() is { } value ? [value] : [];
+    }
+
+    private IEnumerable<string> Sentences(string component, Func<Func<string, FlagChange>, IEnumerable<Refusal>> rules)
+    {
+        var (before, after) = CommandsOf(component);
+        return from refusal in rules(name => new(ValuesOf(before, name), ValuesOf(after, name)))
+            select $"{component} --{refusal.Flag} cannot change like this, because {refusal.Why}; to get there, {refusal.Way}";
+    }
+
+    private (IReadOnlyList<string> Before, IReadOnlyList<string> After) CommandsOf(string component)
+    {
+        if (component == "kubelet")
+            return (KubeletDaemon.Kept(_paths, "ballast").Command, wanted.Kubelet!.Command);
+        return (CommandIn(wanted.State.Manifests[component]), CommandIn(new StaticPodRenderer(wanted).Manifest(component)));
+
+        static IReadOnlyList<string> CommandIn(string manifest)
+        {
+            var pod = ManifestDifference.Parse(manifest);
+            return [.. ManifestDifference.CommandOf(pod), .. pod.Spec.Containers[0].Args ?? []];
+        }
+    }
+
+    /// <summary>A flag without a value is a switch that is on.</summary>
+    private static List<string> ValuesOf(IReadOnlyList<string> command, string name) =>
+        [.. from word in command let parts = word.Split('=', 2) where parts[0] == $"--{name}" select parts.Length > 1 ? parts[1] : "true"];
+
+    private sealed record Refusal(string Flag, string Why, string Way);
+}

@@ -1,0 +1,74 @@
+using Ballast.Admin.Configuration;
+using Ballast.Apply.Drains;
+using Ballast.Apply.Facts;
+
+namespace Ballast.Apply.Plans;
+
+/// <summary>What follows for the cluster from the restarts and drains of a plan's steps.</summary>
+internal sealed class PlanEffects(Survey survey)
+{
+    /// <summary>The changes that a host can roll back.</summary>
+    private static readonly StepAction[] Tried =
+    [
+        StepAction.UpgradeEtcd,
+        StepAction.UpgradeControlPlane,
+        StepAction.UpgradeWorker,
+        StepAction.ConfigureKubelet,
+    ];
+
+    private readonly IReadOnlyList<KnownHost> _known = survey.Cluster?.Hosts ?? [];
+
+    /// <summary>The steps with their outages, and with a canary for each kind of change.</summary>
+    public List<PlanStep> Complete(IReadOnlyList<PlanStep> steps)
+    {
+        var planes = _known.Count(host => host.Role == ClusterFileRole.ControlPlane);
+        var voters = _known.Count(host => host.Member is { IsLearner: false });
+        HashSet<(StepAction, string?)> withCanary = [];
+        List<PlanStep> complete = [];
+        foreach (var step in steps)
+        {
+            planes += step.Action == StepAction.JoinControlPlane ? 1 : 0;
+            voters += AddsMember(step) ? 1 : 0;
+            string[] outages = [.. ApiOutages(step, planes, voters), .. DrainsOf([step]).SelectMany(drain => drain.Outages)];
+            var isCanary = Tried.Contains(step.Action) && ChangesItsHost(step) && withCanary.Add((step.Action, step.Batch));
+            complete.Add(
+                step with
+                {
+                    Effect = step.Effect with { Outages = outages },
+                    CanarySeconds = isCanary ? (int)survey.CanaryPeriod.TotalSeconds : 0,
+                }
+            );
+        }
+        return complete;
+    }
+
+    public IEnumerable<string> Problems(IEnumerable<PlanStep> steps) =>
+        from drain in DrainsOf(steps)
+        from obstacle in drain.Obstacles
+        select $"{drain.Node} cannot be drained: {obstacle}";
+
+    public IEnumerable<string> Warnings(IEnumerable<PlanStep> steps) => DrainsOf(steps).SelectMany(drain => drain.Warnings);
+
+    private bool AddsMember(PlanStep step) =>
+        step.Action is StepAction.JoinWitness or StepAction.JoinEtcd or StepAction.AddEtcdMember
+        || (step.Action == StepAction.JoinControlPlane && survey.Cluster?.ExternalEtcd is null && !survey.HasEtcdHosts);
+
+    /// <summary>Also the end of an interrupted change, which nobody has watched yet.</summary>
+    private bool ChangesItsHost(PlanStep step) =>
+        step.Effect.Restarts.Count > 0
+        || survey.Hosts.Any(host => host.Name == step.Host && host.Facts?.Unconfirmed is { Components.Count: > 0 });
+
+    private IEnumerable<string> ApiOutages(PlanStep step, int planes, int voters)
+    {
+        if (survey.Cluster is null)
+            yield break;
+        var host = step.Host.Length > 0 ? step.Host : _known.FirstOrDefault(known => known.Role == ClusterFileRole.ControlPlane)?.Name;
+        if (planes == 1 && step.Effect.Restarts.Contains("kube-apiserver"))
+            yield return $"the API is down while {host} restarts its API server: it is the only control plane";
+        if (voters <= 2 && step.Effect.Restarts.Contains("etcd"))
+            yield return $"the API is down while {host} restarts its etcd member: etcd has no quorum without it";
+    }
+
+    private IEnumerable<DrainForecast> DrainsOf(IEnumerable<PlanStep> steps) =>
+        survey.Drains.IntersectBy(steps.Where(step => step.Effect.Drains).Select(step => step.Host), drain => drain.Node);
+}
