@@ -13,8 +13,16 @@ public sealed record TurnBaseline(IReadOnlyList<string> Conditions, IReadOnlyLis
 {
     public static TurnBaseline Healthy { get; } = new([], [], []);
 
+    /// <summary>
+    /// For a turn that brings another build, the types that the Node had at all; else null. A new build may have a condition for an old
+    /// fault that the last one could not name.
+    /// </summary>
+    public IReadOnlyList<string>? Reported { get; init; }
+
+    internal bool IsNew(string condition) => !Conditions.Contains(condition) && Reported?.Contains(condition) != false;
+
     /// <summary>Those of these conditions that are new, and make a kubelet evict pods.</summary>
-    public IEnumerable<string> NewPressures(IEnumerable<string> conditions) => conditions.Except(Conditions).Where(TurnWatch.IsPressure);
+    public IEnumerable<string> NewPressures(IEnumerable<string> conditions) => conditions.Where(IsNew).Where(TurnWatch.IsPressure);
 }
 
 /// <summary>
@@ -50,9 +58,12 @@ public sealed class TurnWatch(ApiClient api, string node, TurnOptions options, I
         if (options.Drains)
             await new HostTurn(api, node, options, steps, time).CheckAsync(cancel);
         var failing = await FailingChecksAsync(isCanary ? Grace : TimeSpan.Zero, cancel);
-        var conditions = BadConditionsOf(await api.Resources<V1Node>().FindAsync(null, node, cancel));
+        var found = await api.Resources<V1Node>().FindAsync(null, node, cancel);
         var failed = (await PodsAsync(cancel)).Where(IsFailedByKubelet).Select(OwnerOf);
-        return new(conditions, [.. failed.Distinct()], failing);
+        return new(BadConditionsOf(found), [.. failed.Distinct()], failing)
+        {
+            Reported = options.Drains ? [.. (found?.Status?.Conditions ?? []).Select(condition => condition.Type)] : null,
+        };
     }
 
     /// <param name="period">How long to watch a host that looks well. With zero it gets one look.</param>
@@ -89,7 +100,7 @@ public sealed class TurnWatch(ApiClient api, string node, TurnOptions options, I
         {
             var found = await api.Resources<V1Node>().FindAsync(null, node, cancel);
             var pods = await PodsAsync(cancel);
-            var gained = (found?.Status?.Conditions ?? []).Where(c => IsBad(c) && !before.Conditions.Contains(c.Type)).ToList();
+            var gained = (found?.Status?.Conditions ?? []).Where(c => IsBad(c) && before.IsNew(c.Type)).ToList();
             if (gained.Find(condition => IsPressure(condition.Type)) is { } pressure)
                 return new($"its node has gained the condition {pressure.Type}", MayPass: false);
             var failed = pods.FirstOrDefault(pod => IsFailedByKubelet(pod) && !before.FailedOwners.Contains(OwnerOf(pod)));

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Net;
+using Ballast.Admin.Certificates;
 using Ballast.Admin.Configuration;
+using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
@@ -8,6 +10,7 @@ using Ballast.Admin.Phases;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup.Rendering;
 using Ballast.ComponentBase.Configuration;
+using Ballast.Etcd;
 
 namespace Ballast.Admin.Upgrades;
 
@@ -18,7 +21,7 @@ namespace Ballast.Admin.Upgrades;
 /// <remarks>
 /// A flag belongs here if a turn would not notice the harm, or could not undo it. One that only keeps its component from starting does not.
 /// </remarks>
-public sealed class BreakingChanges(HostSpec wanted)
+public sealed class BreakingChanges(HostSpec wanted, TimeProvider time)
 {
     private const string ApiServer = "kube-apiserver";
     private const string Controllers = "kube-controller-manager";
@@ -36,7 +39,7 @@ public sealed class BreakingChanges(HostSpec wanted)
     public bool IsCordoned { get; init; }
 
     /// <summary>A sentence for each in the static pods, with the way to get there.</summary>
-    public IReadOnlyList<string> Find()
+    public async Task<IReadOnlyList<string>> FindAsync(CancellationToken cancel)
     {
         var components = wanted.Components.Where(wanted.State.Manifests.ContainsKey).ToList();
         List<string> found = [];
@@ -44,6 +47,8 @@ public sealed class BreakingChanges(HostSpec wanted)
             found.AddRange(Sentences("etcd", OfEtcd));
         if (components.Contains(ApiServer))
             found.AddRange(Sentences(ApiServer, OfApiServer));
+        if (components.Contains(ApiServer) && await LeadsToEmptyEtcdAsync(FlagsOf(ApiServer), cancel))
+            found.Add(new Refusal("etcd-servers", "that etcd has none of the cluster's objects", "restore a snapshot there").Of(ApiServer));
         if (components.Contains(Controllers))
             found.AddRange(Sentences(Controllers, OfControllerManager));
         foreach (var elected in components.Intersect([Controllers, "kube-scheduler"]))
@@ -56,9 +61,9 @@ public sealed class BreakingChanges(HostSpec wanted)
         wanted.Kubelet is null || FileChecks.IsMissing(_paths.KubeletFlags) ? [] : [.. Sentences("kubelet", OfKubelet)];
 
     /// <exception cref="ClusterException">There is one.</exception>
-    internal void Refuse()
+    internal async Task RefuseAsync(CancellationToken cancel)
     {
-        if (Find() is [_, ..] found)
+        if (await FindAsync(cancel) is [_, ..] found)
             throw new ClusterException($"{wanted.Host.Name}: {string.Join("; ", found)}; no host was changed", 2);
     }
 
@@ -104,6 +109,8 @@ public sealed class BreakingChanges(HostSpec wanted)
             yield return new(name, "the certificates that clients have would be refused", Bundle);
         if (flag("requestheader-allowed-names").Items is { IsGivenBothTimes: true, Overlaps: false, After: not [""] } names)
             yield return new("requestheader-allowed-names", "aggregated APIs would refuse the API servers", $"list {names.Before[0]} too");
+        if (flag("tls-cert-file") is { IsChanged: true, After: [.., var served] } && !Names(served, wanted.Cluster.FirstServiceAddress))
+            yield return new("tls-cert-file", "pods would not trust it", $"have it issued for {wanted.Cluster.FirstServiceAddress} too");
         if (flag("etcd-prefix").Or(ControlPlaneManifests.DefaultEtcdPrefix).IsChanged)
             yield return new("etcd-prefix", "the cluster would look empty, and kubelets would stop all pods", "make a new cluster");
         if (!flag("encryption-provider-config").KeepsEncryptionKeys)
@@ -167,6 +174,40 @@ public sealed class BreakingChanges(HostSpec wanted)
             yield return new("cgroup-root", "running pods stay in their cgroups", Drain);
     }
 
+    /// <summary>An API server is healthy with an empty etcd too. One that cannot reach its etcd is not, and is rolled back.</summary>
+    private async Task<bool> LeadsToEmptyEtcdAsync(Func<string, FlagChange> flag, CancellationToken cancel)
+    {
+        var servers = flag("etcd-servers").Items;
+        if (servers.Overlaps || !servers.After.All(url => Uri.IsWellFormedUriString(url, UriKind.Absolute)))
+            return false;
+        string[] files = [.. ((string[])["etcd-cafile", "etcd-certfile", "etcd-keyfile"]).Select(name => flag(name).Or("").After[^1])];
+        if (!files.All(File.Exists))
+            return false;
+        var prefix = flag("etcd-prefix").Or(ControlPlaneManifests.DefaultEtcdPrefix).After[^1].TrimEnd('/');
+        try
+        {
+            using var etcd = ClusterEtcd.Connect(
+                [.. servers.After.Select(url => new Uri(url))],
+                new EtcdTls(files[0], files[1], files[2]),
+                time
+            );
+            return await etcd.KeyValues.GetAsync($"{prefix}/namespaces/kube-system", cancel) is null;
+        }
+        catch (EtcdException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>True also if the file is not there yet.</summary>
+    private static bool Names(string file, IPAddress address)
+    {
+        if (!File.Exists(file))
+            return true;
+        using var certificate = HostCertificate.Parse(File.ReadAllText(file), file);
+        return certificate.MatchesHostname($"{address}");
+    }
+
     private static bool IsOtherFolder(FlagChange folder) =>
         folder is { Before: [.., var before], After: [.., var after] }
         && MountPoints.RealPath(before).TrimEnd('/') != MountPoints.RealPath(after).TrimEnd('/');
@@ -189,11 +230,14 @@ public sealed class BreakingChanges(HostSpec wanted)
         string[] ValueIn(string? text) => ConfigurationFile.Parse(text ?? "", "").Document()[name].Text() is { } value ? [value] : [];
     }
 
-    private IEnumerable<string> Sentences(string component, Func<Func<string, FlagChange>, IEnumerable<Refusal>> rules)
+    private IEnumerable<string> Sentences(string component, Func<Func<string, FlagChange>, IEnumerable<Refusal>> rules) =>
+        rules(FlagsOf(component)).Select(refusal => refusal.Of(component));
+
+    /// <returns>Looks a flag up by its name.</returns>
+    private Func<string, FlagChange> FlagsOf(string component)
     {
         var (before, after) = CommandsOf(component);
-        return from refusal in rules(name => new(ValuesOf(before, name), ValuesOf(after, name)))
-            select $"{component} --{refusal.Flag} cannot change like this, because {refusal.Why}; to get there, {refusal.Way}";
+        return name => new(ValuesOf(before, name), ValuesOf(after, name));
     }
 
     private (IReadOnlyList<string> Before, IReadOnlyList<string> After) CommandsOf(string component)
@@ -213,5 +257,8 @@ public sealed class BreakingChanges(HostSpec wanted)
     private static List<string> ValuesOf(IReadOnlyList<string> command, string name) =>
         [.. from word in command let parts = word.Split('=', 2) where parts[0] == $"--{name}" select parts.Length > 1 ? parts[1] : "true"];
 
-    private sealed record Refusal(string Flag, string Why, string Way);
+    private sealed record Refusal(string Flag, string Why, string Way)
+    {
+        public string Of(string component) => $"{component} --{Flag} cannot change like this, because {Why}; to get there, {Way}";
+    }
 }

@@ -213,7 +213,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         foreach (var target in targets.Where(t => t.Plan(UnknownVersions).Any(c => c.IsNeeded)))
         {
             await new UpgradePreflight(wanted, program).RequireAsync(target.Host, cancel);
-            new BreakingChanges(target.Spec()) { HasPeers = scope.ApiServers.Count > 1 }.Refuse();
+            await new BreakingChanges(target.Spec(), time) { HasPeers = scope.ApiServers.Count > 1 }.RefuseAsync(cancel);
         }
         var changed = new List<string>();
         foreach (var (i, target) in targets.Index())

@@ -42,7 +42,7 @@ public sealed class EtcdHostUpgrade(HostPaths paths, string program, ISteps step
         var etcd = new EtcdUpgrade(scope, steps, time);
         await etcd.CheckAsync([host], cancel);
         await new UpgradePreflight(Cluster(), program).RequireAsync(host, cancel);
-        new BreakingChanges(target.Spec()).Refuse();
+        await new BreakingChanges(target.Spec(), time).RefuseAsync(cancel);
         var isChanged = await new HostUpgrade(target, scope, api: null, steps, time).RunAsync(cancel) | await etcd.RunAsync(host, cancel);
         if (Wanted is not null && !AwaitsConfirmation)
             StoreOn(paths, Wanted);

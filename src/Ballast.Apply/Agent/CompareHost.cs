@@ -57,7 +57,7 @@ internal sealed record CompareHost(HostDocuments Documents, HostFacts Facts, str
             facts = facts.With((await WireGuardCheck.FindAsync(cancel)).Select(finding => finding.Ignoring(Documents.Entry.IgnoredChecks)));
         if (wanted.Components.Contains("etcd") && wanted.Components.All(wanted.State.Manifests.ContainsKey))
             facts = await WithEtcdVersionAsync(facts, host, time, cancel);
-        var breaking = new BreakingChanges(wanted) { HasPeers = Documents.HasPeers, IsCordoned = Documents.IsCordoned };
+        var breaking = new BreakingChanges(wanted, time) { HasPeers = Documents.HasPeers, IsCordoned = Documents.IsCordoned };
         if (facts.Has(ChangeKind.KubeletSetting) && breaking.FindInKubelet() is [_, ..] refusals)
         {
             var blocked = refusals.Select(refusal => new HostChange(ChangeKind.Blocked, $"its kubelet keeps its settings: {refusal}"));
@@ -65,7 +65,7 @@ internal sealed record CompareHost(HostDocuments Documents, HostFacts Facts, str
         }
         if (facts.Needing(Remedy.Upgrade) is [])
             return facts;
-        facts = facts with { Problems = [.. facts.Problems, .. breaking.Find()] };
+        facts = facts with { Problems = [.. facts.Problems, .. await breaking.FindAsync(cancel)] };
         facts = facts with { Unready = await new ComponentReadiness("", time).UnreadyOnAsync(host.Name, host.Paths, cancel) };
         return facts.With(await new UpgradePreflight(wanted.Cluster, Program).FindAsync(host, cancel));
     }

@@ -65,13 +65,17 @@ internal sealed class BackupPlanner(Survey survey)
             wanted = wanted with { Key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) };
         return differing.Select(
             (host, i) =>
-                new PlanStep(host.Name, StepAction.Backups, description, Ask.Host(host.Name, new ScheduleBackups(wanted)))
+            {
+                var work = Ask.Host(host.Name, new ScheduleBackups(wanted));
+                var restarts = host.Facts!.Backups is not null;
+                return new PlanStep(host.Name, StepAction.Backups, description, restarts ? Turn.Of(work) : work)
                 {
-                    Effect = host.Facts!.Backups is null ? StepEffect.None : StepEffect.Restarting(BackupSettings.Component),
+                    Effect = restarts ? StepEffect.Restarting(BackupSettings.Component) : StepEffect.None,
                     // The first goes alone: it writes the schedule into the cluster, and a run that is killed finds the key there.
                     Batch = i == 0 ? "first" : null,
                     Pace = Pace.AllServers,
-                }
+                };
+            }
         );
     }
 

@@ -84,11 +84,12 @@ internal sealed class MonitoringPlanner
             from host in Reached.Intersect(_monitors)
             let state = host.Facts!.Monitoring.State
             where state?.Digest != Wanted!.Digest()
+            let work = Ask.Host(host.Name, new ConfigureMonitor(host.Address, Wanted))
             select new PlanStep(
                 host.Name,
                 StepAction.Monitoring,
                 $"{(state is null ? "Start" : "Update")} Prometheus and Alertmanager",
-                Ask.Host(host.Name, new ConfigureMonitor(host.Address, Wanted))
+                state is null ? work : Turn.Of(work)
             )
             {
                 Effect = state is null ? StepEffect.None : StepEffect.Restarting("prometheus", "alertmanager"),

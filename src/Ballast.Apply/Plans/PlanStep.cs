@@ -67,7 +67,4 @@ internal enum Pace
 
     /// <summary>All that are no workers, however low <c>--parallel</c> is: a member of etcd may need the others for its quorum.</summary>
     AllServers,
-
-    /// <summary>The work of the first does that of all.</summary>
-    Once,
 }

@@ -356,7 +356,9 @@ internal sealed class Planner
     private void Label()
     {
         Dictionary<string, NodeMetadata> nodes = [];
-        var work = Ask.ControlPlane(new LabelNodes(nodes));
+        // The first step sends one request for all nodes, and the others only share its outcome.
+        Task? sent = null;
+        Work work = (run, cancel) => sent ??= run.Agents.ControlPlane.AskAsync(new LabelNodes(nodes), cancel);
         foreach (var host in _survey.Hosts.Where(h => h.IsNode && !_survey.KeepsLabels))
         {
             var usual = host.Role == ClusterFileRole.ControlPlane ? NodeMetadata.OfControlPlane : NodeMetadata.None;
@@ -366,7 +368,7 @@ internal sealed class Planner
             if ((changes.Count > 0 ? changes : node.Managed.ChangesTo(host.Metadata)) is not [_, ..] all)
                 continue;
             nodes[host.Name] = host.Metadata;
-            _steps.Add(new(host.Name, StepAction.Label, $"Set labels and taints: {string.Join(", ", all)}", work) { Pace = Pace.Once });
+            _steps.Add(new(host.Name, StepAction.Label, $"Set labels and taints: {string.Join(", ", all)}", work));
         }
     }
 

@@ -50,8 +50,6 @@ internal sealed class PlanRunner(
 
     private async Task RunStageAsync(List<PlanStep> stage, CancellationToken cancel)
     {
-        if (stage is [{ Pace: Pace.Once } first, _, ..])
-            stage = [first with { Host = "", Description = $"{first.Description.Split(':')[0]} of {stage.Count} nodes" }];
         var failures = new ConcurrentQueue<(string Host, Exception Error)>();
         await Parallel.ForEachAsync(stage, new ParallelOptions { MaxDegreeOfParallelism = AtOnce(stage[0].Pace) }, async (step, _) =>
         {

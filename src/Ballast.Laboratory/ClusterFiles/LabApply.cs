@@ -152,8 +152,7 @@ public sealed class LabApply(
                     step.Action == StepAction.UpgradeControlPlane
                         ? step with
                         {
-                            Description = $"{step.Description}, and restart what it changes on each host in turn",
-                            Effect = StepEffect.Restarting("what it changes"),
+                            Effect = StepEffect.Restarting("what it changes on each host in turn"),
                         }
                         : step
                 ),

@@ -35,10 +35,10 @@ internal sealed class ApplyConsole(TextWriter plans, TimeProvider time) : IApply
         foreach (var step in plan.Steps)
         {
             plans.WriteLine($"  {step.Host.PadRight(width)}   {step.Description}");
-            if (EffectLine(step) is { Length: > 0 } effect)
-                plans.WriteLine($"  {"".PadRight(width)}   → {effect}");
             foreach (var line in ShowsDiffs ? step.Diff ?? [] : [])
                 plans.WriteLine($"  {"".PadRight(width)}     {line}");
+            if (EffectLine(step) is { Length: > 0 } effect)
+                plans.WriteLine($"  {"".PadRight(width)}   → {effect}");
         }
         if (plan.Outages.Count > 0)
             plans.WriteLine($"\nWhat will be down:\n  {string.Join("\n  ", plan.Outages)}");

@@ -44,7 +44,11 @@ public sealed class TurnWatchTests : IDisposable
     public async Task A_fault_that_the_host_had_before_holds_up_no_change(string before, string after) =>
         Assert.Null(await HarmAsync(before, after));
 
-    private async Task<string?> HarmAsync(string before, string after)
+    [Fact]
+    public async Task A_condition_that_the_former_build_did_not_report_holds_up_no_upgrade() =>
+        Assert.Null(await HarmAsync(before: "", after: "pressure", isUpgrade: true));
+
+    private async Task<string?> HarmAsync(string before, string after, bool isUpgrade = false)
     {
         var ready = new V1NodeStatus { Conditions = [new() { Type = "Ready", Status = "True" }] };
         await _api.Resources<V1Node>()
@@ -57,7 +61,7 @@ public sealed class TurnWatchTests : IDisposable
                 },
                 Cancel
             );
-        var watch = new TurnWatch(_api, "w1", new() { Drains = false, Checks = [Check] }, new Substeps(_ => { }), TimeProvider.System);
+        var watch = new TurnWatch(_api, "w1", new() { Drains = isUpgrade, Checks = [Check] }, new Substeps(_ => { }), TimeProvider.System);
 
         await CauseAsync(before, pod: "web-0");
         var baseline = await watch.BeginAsync(isCanary: false, Cancel);

@@ -2,6 +2,7 @@ using Ballast.Admin.Configuration;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Upgrades;
 using Ballast.ComponentBase.Linux;
+using Ballast.Testing.Etcd;
 
 namespace Ballast.Apply.Tests.Rendering;
 
@@ -9,6 +10,8 @@ namespace Ballast.Apply.Tests.Rendering;
 public sealed class BreakingChangeTests : IDisposable
 {
     private readonly SampleFiles _files = new();
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public void Dispose() => _files.Dispose();
 
@@ -21,6 +24,7 @@ public sealed class BreakingChangeTests : IDisposable
     [InlineData("etcd", "quota-backend-bytes=10")]
     [InlineData("kube-apiserver", "etcd-prefix=/other")]
     [InlineData("kube-apiserver", "api-audiences=vault")]
+    [InlineData("kube-apiserver", "tls-cert-file=ROOT/etc/kubernetes/pki/etcd/server.crt")]
     [InlineData("kube-apiserver", "service-account-key-file=ROOT/etc/kubernetes/pki/apiserver.key")]
     [InlineData("kube-apiserver", "client-ca-file=ROOT/etc/kubernetes/pki/front-proxy-ca.crt")]
     [InlineData("kube-apiserver", "requestheader-client-ca-file=ROOT/etc/kubernetes/pki/ca.crt")]
@@ -63,9 +67,14 @@ public sealed class BreakingChangeTests : IDisposable
         Directory.Move(old, moved);
         Directory.CreateSymbolicLink(old, moved);
 
-        Assert.Empty(new BreakingChanges(host.Compare(With("etcd", $"wal-dir={moved}")).Wanted).Find());
-        Assert.Empty(new BreakingChanges(host.Compare(With("kubelet", "cgroup-root=/other")).Wanted) { IsCordoned = true }.FindInKubelet());
-        Assert.Empty(new BreakingChanges(host.Compare(With("kube-scheduler", "leader-elect=false")).Wanted).Find());
+        Assert.Empty(await RefusalsAsync(host, With("etcd", $"wal-dir={moved}")));
+        Assert.Empty(
+            new BreakingChanges(host.Compare(With("kubelet", "cgroup-root=/other")).Wanted, TimeProvider.System)
+            {
+                IsCordoned = true,
+            }.FindInKubelet()
+        );
+        Assert.Empty(await RefusalsAsync(host, With("kube-scheduler", "leader-elect=false")));
     }
 
     [Fact]
@@ -75,7 +84,7 @@ public sealed class BreakingChangeTests : IDisposable
         _files.Write("more/etcd+json.yaml", "[{op: add, path: /spec/containers/0/command/-, value: --force-new-cluster}]");
         var file = _files.With("InitConfiguration: {patches: {directory: more}}");
 
-        Assert.Matches("^etcd --force-new-cluster", Assert.Single(new BreakingChanges(host.Compare(file).Wanted).Find()));
+        Assert.Matches("^etcd --force-new-cluster", Assert.Single(await RefusalsAsync(host, file)));
     }
 
     [Theory]
@@ -87,8 +96,8 @@ public sealed class BreakingChangeTests : IDisposable
         var old = Encryption("old.yaml", "{secretbox: {keys: [{name: a, secret: old}]}}");
         using var host = await FolderHost.MadeFromAsync(old);
 
-        Assert.Equal(refusals, new BreakingChanges(host.Compare(Encryption("new.yaml", providers)).Wanted).Find().Count);
-        Assert.Single(new BreakingChanges(host.Compare(_files.With()).Wanted).Find());
+        Assert.Equal(refusals, (await RefusalsAsync(host, Encryption("new.yaml", providers))).Count);
+        Assert.Single(await RefusalsAsync(host, _files.With()));
 
         ClusterFile Encryption(string name, string list) =>
             With(
@@ -118,13 +127,35 @@ public sealed class BreakingChangeTests : IDisposable
                 .Where(word => word.StartsWith("--service-account-issuer", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Other_members_of_etcd_must_have_the_cluster()
+    {
+        await using var etcd = await EtcdCluster.StartAsync(tls: true);
+        using var host = await FolderHost.MadeFromAsync(_files.With());
+        var file = With(
+            "kube-apiserver",
+            $"etcd-servers={etcd.Members[0].ClientUrl}",
+            $"etcd-cafile={etcd.Tls!.CaFile}",
+            $"etcd-certfile={etcd.Tls.CertFile}",
+            $"etcd-keyfile={etcd.Tls.KeyFile}"
+        );
+        Assert.Matches("^kube-apiserver --etcd-servers", Assert.Single(await RefusalsAsync(host, file)));
+
+        using var client = etcd.CreateClient();
+        await client.KeyValues.CreateAsync("/registry/namespaces/kube-system", "{}"u8.ToArray(), lease: 0, Cancel);
+        Assert.Empty(await RefusalsAsync(host, file));
+    }
+
+    private static Task<IReadOnlyList<string>> RefusalsAsync(FolderHost host, ClusterFile file) =>
+        new BreakingChanges(host.Compare(file).Wanted, TimeProvider.System).FindAsync(Cancel);
+
     private async Task<IReadOnlyList<string>> FindAsync(string component, string flag)
     {
         using var host = await FolderHost.MadeFromAsync(_files.With());
         AtomicFile.Write(Path.Combine(host.Paths.EtcdData, "member/snap/db"), new string('x', 100), AtomicFile.Secret);
         var file = With(component, flag.Replace("ROOT", host.Paths.Root, StringComparison.Ordinal));
-        var breaking = new BreakingChanges(host.Compare(file).Wanted) { HasPeers = true };
-        return [.. breaking.Find(), .. breaking.FindInKubelet()];
+        var breaking = new BreakingChanges(host.Compare(file).Wanted, TimeProvider.System) { HasPeers = true };
+        return [.. await breaking.FindAsync(Cancel), .. breaking.FindInKubelet()];
     }
 
     private ClusterFile With(string component, params string[] flags)
