@@ -6,8 +6,10 @@ using Ballast.Admin.Rollouts;
 using Ballast.Admin.SelfRepair;
 using Ballast.Admin.Setup;
 using Ballast.Admin.Setup.Rendering;
+using Ballast.Admin.Status;
 using Ballast.Admin.Upgrades;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Admin.Drift;
 
@@ -42,12 +44,12 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
         ];
 
     /// <summary>Writes the files, without waiting for anything.</summary>
-    /// <returns>The components that had no manifest.</returns>
+    /// <returns>The components that had no manifest, and the kubelet if it lacked a file.</returns>
     public async Task<IReadOnlyList<string>> RunAsync(CancellationToken cancel)
     {
         using var held = HostLock.Take(_paths);
         await IssueCertificatesAsync(cancel);
-        new LostKubeletKubeconfig(current, time).Write();
+        var hadNoKubeconfig = new LostKubeletKubeconfig(current, time).TryWrite();
         var plan = Plan().ToLookup(change => change.Kind, change => change.Subject);
 
         var missing = Rendered.Files.IntersectBy(plan[ChangeKind.Missing], file => file.Path).ToList();
@@ -60,7 +62,7 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
             Systemctl.MustRun("daemon-reload");
         foreach (var unit in plan[ChangeKind.Disabled])
             Systemctl.MustRun("enable", "--quiet", "--now", unit);
-        return components;
+        return hadNoKubeconfig || missing.Exists(file => file.Component == "kubelet") ? [.. components, "kubelet"] : components;
     }
 
     public async Task IssueCertificatesAsync(CancellationToken cancel)
@@ -80,7 +82,9 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
     /// <exception cref="ClusterException">One of them does not become healthy.</exception>
     public async Task AwaitAsync(IReadOnlyList<string> components, CancellationToken cancel)
     {
-        if (!IsRunning || components is [])
+        if (components.Contains("kubelet"))
+            await AwaitKubeletAsync(cancel);
+        if (!IsRunning || components is [] or ["kubelet"])
             return;
         var scope = RolloutScope.OfWorker(current.Host);
         if (current.IsControlPlane)
@@ -88,8 +92,24 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
         // Not for the whole quorum, as a rollout would: another member may be why this run was started.
         if (components.Contains("etcd"))
             await new LocalMember(current.Host, time).AwaitLeaderAsync(cancel);
-        await new HostRollout(current.Host, scope, time) { Only = [.. components.Except(["etcd"])] }.RunAsync(
+        await new HostRollout(current.Host, scope, time) { Only = [.. components.Except(["etcd", "kubelet"])] }.RunAsync(
             (_, manifest) => manifest,
+            cancel
+        );
+    }
+
+    /// <summary>
+    /// One that could not start without its file comes back at systemd's next attempt, and the static pods with it. If not, the next plan
+    /// says so.
+    /// </summary>
+    private async Task AwaitKubeletAsync(CancellationToken cancel)
+    {
+        if (!SystemdUnit.IsUsedOn(_paths) || Systemctl.Ask("is-active", "kubelet") is "inactive" or "failed")
+            return;
+        await new Poll(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30), time).UntilAsync(
+            async () =>
+                await new DaemonWatch(_paths, "kubelet", time).SettleAsync(cancel) is null
+                && await new ComponentReadiness("", time).UnreadyOnAsync(current.Host.Name, _paths, cancel) is [],
             cancel
         );
     }
@@ -103,8 +123,20 @@ public sealed class HostRepair(HostSpec current, HostSpec wanted, TimeProvider t
             return [new(ChangeKind.Held, $"{file.Path} is missing, and is not written: {why}", file.Path)];
         return HostDifference
             .Of(file, current.State)
-            .Where(change => change.Kind == ChangeKind.Missing || (RunsThisBuild && change.Kind is ChangeKind.Mode or ChangeKind.Kept));
+            .Where(change => change.Kind == ChangeKind.Missing || (RunsThisBuild && change.Kind is ChangeKind.Mode or ChangeKind.Kept))
+            .Select(change => change with { LeadsToRestart = change.Kind == ChangeKind.Missing && NeedsRestart(file) });
     }
+
+    /// <summary>
+    /// A manifest comes back as the cluster has it now, and the file may want another. Nobody knows what a kubelet has read.
+    /// </summary>
+    private bool NeedsRestart(RenderedFile lost) =>
+        lost.Kind switch
+        {
+            RenderedKind.Manifest => new HostRenderer(wanted).Manifest(lost.Component).Text != lost.Text,
+            RenderedKind.KubeletConfiguration or RenderedKind.KubeletFlags => true,
+            _ => false,
+        };
 
     /// <summary>Taking its manifest away is how a component is stopped.</summary>
     private string? WhyLeftOut(string component)

@@ -24,19 +24,21 @@ internal sealed class LostKubeletKubeconfig(HostSpec spec, TimeProvider time)
         return new(ChangeKind.Held, $"it has lost {Kubeconfig}, and lacks the key of the CA: have your CA issue that file", Kubeconfig);
     }
 
-    public void Write()
+    /// <returns>False if the host has the file, or cannot make it.</returns>
+    public bool TryWrite()
     {
         if (Find()?.Kind != ChangeKind.Certificate)
-            return;
+            return false;
         var files = new HostFiles(spec.Cluster, spec.Host, time);
         if (!File.Exists(_paths.KubeletClientPair))
         {
             AtomicFile.Delete(Kubeconfig);
             files.KubeletKubeconfig(_paths);
-            return;
+            return true;
         }
         var pem = File.ReadAllText(_paths.KubeletClientPair);
         var pair = new KeyPair(string.Concat(PemText.Blocks(pem, "CERTIFICATE")), string.Concat(PemText.Blocks(pem, "PRIVATE KEY")));
         files.KubeconfigFor(files.KubeletUser, onHost: true).Write(Kubeconfig, File.ReadAllText(_paths.Pki("ca.crt")), pair);
+        return true;
     }
 }

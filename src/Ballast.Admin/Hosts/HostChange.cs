@@ -8,6 +8,9 @@ public sealed record HostChange(ChangeKind Kind, string Text, string Subject = "
     /// <summary>Empty if it concerns none in particular.</summary>
     public string Component { get; init; } = "";
 
+    /// <summary>For a lost file: once that is back, a later step of the same run has to restart its component.</summary>
+    public bool LeadsToRestart { get; init; }
+
     public Remedy Remedy =>
         Kind switch
         {

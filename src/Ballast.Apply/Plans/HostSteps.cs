@@ -3,7 +3,7 @@ using Ballast.Apply.Facts;
 
 namespace Ballast.Apply.Plans;
 
-/// <summary>The steps that follow from one host's facts alone, and restart nothing.</summary>
+/// <summary>The steps that follow from one host's facts alone, and need no turn.</summary>
 internal static class HostSteps
 {
     extension(IEnumerable<SurveyedHost> hosts)
@@ -32,6 +32,7 @@ internal static class HostSteps
                 run.Machines.ChangeAsync(host.Name, remedy, cancel)
             )
             {
+                Effect = StepEffect.Restarting(changes.Where(change => change.LeadsToRestart).Select(change => change.Component)),
                 Pace = pace,
                 GoesOn = true,
             };

@@ -118,6 +118,17 @@ public sealed class DamagedHostTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_repair_shows_the_restarts_that_it_leads_to()
+    {
+        Run("rm manifests/kube-scheduler.yaml ../../var/lib/kubelet/config.yaml");
+        var file = _files.With("maxPods", "extraArgs");
+
+        var repair = _host.Plan(file).Steps.Single(step => step.Action == StepAction.Repair);
+
+        Assert.Equal(["kubelet", "kube-scheduler"], repair.Effect.Restarts);
+    }
+
+    [Fact]
     public async Task A_link_to_a_key_that_is_not_mounted_stays()
     {
         Run("ln -sf $PWD/unmounted/key pki/apiserver.key");
