@@ -68,6 +68,9 @@ public sealed class ChangeJournal(HostPaths paths)
         return isOurs ? former : null;
     }
 
+    /// <summary>For a part of the change that must stay.</summary>
+    internal void ReplaceFormerText(string path, string text) => AtomicFile.Write(CopyOf(path), text, AtomicFile.Secret);
+
     internal bool HasWritten(string path) => File.Exists(HashesOf(path));
 
     /// <summary>Forgets the files of earlier changes.</summary>

@@ -7,9 +7,9 @@ namespace Ballast.Admin.Rollouts;
 
 /// <summary>What was wrong before a host's turn. None of it counts against the change, which may be what mends it.</summary>
 /// <param name="Conditions">The types of its Node's conditions that were bad.</param>
-/// <param name="FailedOwners">The uids of the pods that its kubelet had failed, or of their controllers.</param>
+/// <param name="Pods">The uids of those that ran, if the turn restarts the kubelet. No other restart makes a kubelet reject a pod.</param>
 /// <param name="FailingChecks">The <see cref="ObjectCheck.Key"/> of each health check that did not hold.</param>
-public sealed record TurnBaseline(IReadOnlyList<string> Conditions, IReadOnlyList<string> FailedOwners, IReadOnlyList<string> FailingChecks)
+public sealed record TurnBaseline(IReadOnlyList<string> Conditions, IReadOnlyList<string> Pods, IReadOnlyList<string> FailingChecks)
 {
     public static TurnBaseline Healthy { get; } = new([], [], []);
 
@@ -53,14 +53,14 @@ public sealed class TurnWatch(ApiClient api, string node, TurnOptions options, I
     /// <summary>Waits until the turn may begin. Only a drain is held up by a health check: a restart takes no replica away.</summary>
     /// <param name="isCanary">The checks get time to recover from an earlier attempt, or they could not judge this one.</param>
     /// <exception cref="ClusterException">The turn drains, and a health check does not hold in time.</exception>
-    public async Task<TurnBaseline> BeginAsync(bool isCanary, CancellationToken cancel)
+    public async Task<TurnBaseline> BeginAsync(bool isCanary, bool restartsKubelet, CancellationToken cancel)
     {
         if (options.Drains)
             await new HostTurn(api, node, options, steps, time).CheckAsync(cancel);
         var failing = await FailingChecksAsync(isCanary ? Grace : TimeSpan.Zero, cancel);
         var found = await api.Resources<V1Node>().FindAsync(null, node, cancel);
-        var failed = (await PodsAsync(cancel)).Where(IsFailedByKubelet).Select(OwnerOf);
-        return new(BadConditionsOf(found), [.. failed.Distinct()], failing)
+        var running = (restartsKubelet ? await PodsAsync(cancel) : []).Where(pod => pod.Status?.Phase == "Running");
+        return new(BadConditionsOf(found), [.. running.Select(pod => pod.Uid())], failing)
         {
             Reported = options.Drains ? [.. (found?.Status?.Conditions ?? []).Select(condition => condition.Type)] : null,
         };
@@ -88,11 +88,16 @@ public sealed class TurnWatch(ApiClient api, string node, TurnOptions options, I
     private static bool IsBad(V1NodeCondition condition) =>
         condition.Type == "Ready" ? condition.Status != "True" : condition.Status == "True";
 
-    /// <summary>The reason is <c>Evicted</c>, <c>OutOfpods</c> or the like. A pod whose containers have failed has none.</summary>
-    private static bool IsFailedByKubelet(V1Pod pod) => pod.Status is { Phase: "Failed", Reason: not (null or "" or "DeadlineExceeded") };
-
-    /// <summary>A workload that was evicted before may well be evicted again.</summary>
-    private static string OwnerOf(V1Pod pod) => NodeDrain.ControllerOf(pod)?.Uid ?? pod.Uid();
+    /// <summary>
+    /// A pod whose containers have failed has no reason. One that is evicted for its own limits is no <c>DisruptionTarget</c>.
+    /// </summary>
+    private static bool IsFailedByKubelet(V1Pod pod) =>
+        pod.Status switch
+        {
+            not { Phase: "Failed" } or { Reason: null or "" or "DeadlineExceeded" } => false,
+            { Reason: "Evicted" } => pod.Status.Conditions?.Any(condition => condition.Type == "DisruptionTarget") == true,
+            _ => true,
+        };
 
     private async Task<Harm?> LookAsync(TurnBaseline before, CancellationToken cancel)
     {
@@ -103,7 +108,7 @@ public sealed class TurnWatch(ApiClient api, string node, TurnOptions options, I
             var gained = (found?.Status?.Conditions ?? []).Where(c => IsBad(c) && before.IsNew(c.Type)).ToList();
             if (gained.Find(condition => IsPressure(condition.Type)) is { } pressure)
                 return new($"its node has gained the condition {pressure.Type}", MayPass: false);
-            var failed = pods.FirstOrDefault(pod => IsFailedByKubelet(pod) && !before.FailedOwners.Contains(OwnerOf(pod)));
+            var failed = pods.FirstOrDefault(pod => IsFailedByKubelet(pod) && before.Pods.Contains(pod.Uid()));
             if (failed is not null && !before.Conditions.Any(IsPressure))
                 return new($"its kubelet has stopped the pod {NodeDrain.NameOf(failed)}: {failed.Status.Reason}", MayPass: false);
             if (pods.Where(NodeDrain.IsMirror).FirstOrDefault(KeepsCrashing) is { } crashing)

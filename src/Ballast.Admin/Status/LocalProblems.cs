@@ -32,7 +32,7 @@ internal static class LocalProblems
             select new HostProblem(
                 host.Name,
                 $"a change of {host.Name} is not confirmed",
-                "",
+                "its run is under way, or was interrupted",
                 "ballast apply -f FILE, or ballast upgrade node"
             ),
             .. NotYetValid(hosts, flags, time.GetUtcNow()),

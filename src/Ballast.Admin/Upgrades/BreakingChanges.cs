@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Ballast.Admin.Certificates;
 using Ballast.Admin.Configuration;
 using Ballast.Admin.EtcdQuorum;
@@ -7,7 +8,7 @@ using Ballast.Admin.Files;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
 using Ballast.Admin.Phases;
-using Ballast.Admin.Rollouts;
+using Ballast.Admin.Pki;
 using Ballast.Admin.Setup.Rendering;
 using Ballast.ComponentBase.Configuration;
 using Ballast.Etcd;
@@ -46,7 +47,7 @@ public sealed class BreakingChanges(HostSpec wanted, TimeProvider time)
         if (components.Contains("etcd"))
             found.AddRange(Sentences("etcd", OfEtcd));
         if (components.Contains(ApiServer))
-            found.AddRange(Sentences(ApiServer, OfApiServer));
+            found.AddRange(Sentences(ApiServer, flag => OfTokens(flag).Concat(OfApiServer(flag))));
         if (components.Contains(ApiServer) && await LeadsToEmptyEtcdAsync(FlagsOf(ApiServer), cancel))
             found.Add(new Refusal("etcd-servers", "that etcd has none of the cluster's objects", "restore a snapshot there").Of(ApiServer));
         if (components.Contains(Controllers))
@@ -78,7 +79,9 @@ public sealed class BreakingChanges(HostSpec wanted, TimeProvider time)
             yield return new("name", "the member is found by its host's name", "add the host again under the name that you want");
         if (flag("initial-advertise-peer-urls").IsChanged)
             yield return new("initial-advertise-peer-urls", "the other members keep the old URL", "change the host's address in the file");
-        if (flag("force-new-cluster") is { IsChanged: true, After: [.., not "false"] })
+        if (flag("config-file") is { IsChanged: true, After: [_, ..] })
+            yield return new("config-file", "etcd would ignore all its other flags", "put its settings into extraArgs");
+        if (flag("force-new-cluster").SwitchedTo == true)
             yield return new("force-new-cluster", "every member would found a cluster of its own", "run ballast etcd recover");
         if (flag("quota-backend-bytes") is { IsChanged: true, After: [.., var quota] } && IsBelowDatabase(quota, data.Before))
             yield return new("quota-backend-bytes", "the database is larger, so etcd would refuse all writes", "run ballast etcd defrag");
@@ -87,24 +90,27 @@ public sealed class BreakingChanges(HostSpec wanted, TimeProvider time)
             $"on one host at a time, stop the member, move its {what} there, leave a symbolic link in the old place, and start it";
     }
 
-    private IEnumerable<Refusal> OfApiServer(Func<string, FlagChange> flag)
+    private IEnumerable<Refusal> OfTokens(Func<string, FlagChange> flag)
     {
+        const string Why = "the tokens of running pods would get 401";
         var issuers = flag(ServiceAccountIssuers.Flag);
-        // The way back from a change that was never confirmed stays open.
-        if (issuers.Before is [var signer, ..] && !issuers.After.Contains(signer) && !new ChangeJournal(_paths).IsOpen)
-            yield return new(ServiceAccountIssuers.Flag, "the tokens of running pods would get 401", $"list {signer} after the new one");
-        var audiences = flag("api-audiences").Items;
-        audiences = new(
-            audiences.Before is [] ? issuers.Before : audiences.Before,
-            audiences.After is [] ? issuers.After : audiences.After
-        );
-        if (flag("api-audiences").IsChanged && !audiences.Overlaps)
-            yield return new("api-audiences", "the tokens of running pods would get 401", $"list {audiences.Before[0]} there too");
+        if (issuers.Before is [var signer, ..] && !issuers.After.Contains(signer))
+            yield return new(ServiceAccountIssuers.Flag, Why, $"list {signer} after the new one");
+        // Without the flag the issuers are the audiences. So the tokens of a former issuer may name only that.
+        var given = flag("api-audiences").Items;
+        var audiences = new FlagChange(given.Before is [] ? issuers.Before : given.Before, given.After is [] ? issuers.After : given.After);
+        var needed = audiences.Before.Intersect(wanted.Cluster.FormerIssuers).Concat(audiences.Overlaps ? [] : audiences.Before);
+        if (given.IsChanged && needed.Except(audiences.After).FirstOrDefault() is { } lost)
+            yield return new("api-audiences", Why, $"list {lost} there too");
         var keys = flag("service-account-key-file");
         if (!keys.KeepsAPemBlock)
-            yield return new("service-account-key-file", "the tokens of running pods would get 401", Rotate);
+            yield return new("service-account-key-file", Why, Rotate);
         else if (HasPeers && keys.PemBlocks.IsChanged && flag("service-account-signing-key-file").PemBlocks.IsChanged)
             yield return new("service-account-signing-key-file", "the other API servers would refuse its tokens", Rotate);
+    }
+
+    private IEnumerable<Refusal> OfApiServer(Func<string, FlagChange> flag)
+    {
         foreach (var name in ((string[])["client-ca-file", "requestheader-client-ca-file"]).Where(name => !flag(name).KeepsAPemBlock))
             yield return new(name, "the certificates that clients have would be refused", Bundle);
         if (flag("requestheader-allowed-names").Items is { IsGivenBothTimes: true, Overlaps: false, After: not [""] } names)
@@ -113,11 +119,20 @@ public sealed class BreakingChanges(HostSpec wanted, TimeProvider time)
             yield return new("tls-cert-file", "pods would not trust it", $"have it issued for {wanted.Cluster.FirstServiceAddress} too");
         if (flag("etcd-prefix").Or(ControlPlaneManifests.DefaultEtcdPrefix).IsChanged)
             yield return new("etcd-prefix", "the cluster would look empty, and kubelets would stop all pods", "make a new cluster");
-        if (!flag("encryption-provider-config").KeepsEncryptionKeys)
+        var encryption = flag(EncryptionChange.Flag);
+        var oldKeys = encryption.Before is [.., var before] ? before : null;
+        var newKeys = encryption.After is [.., var after] ? after : null;
+        if (encryption.IsChanged && !EncryptionChange.CanRead(newKeys, oldKeys))
             yield return new(
-                "encryption-provider-config",
+                EncryptionChange.Flag,
                 "what is encrypted could not be read",
-                "name a file that has the old key last, and rewrite all objects"
+                "keep the old key in the file, after the new one"
+            );
+        else if (encryption.IsChanged && HasPeers && !EncryptionChange.CanRead(oldKeys, newKeys))
+            yield return new(
+                EncryptionChange.Flag,
+                "the other API servers could not read what it encrypts",
+                "first apply a file that has the new key in second place, or set encryptSecrets: true"
             );
         if (!flag("service-cluster-ip-range").KeepsRanges)
             yield return new("service-cluster-ip-range", "Services have their addresses from it", "add a ServiceCIDR");
@@ -138,13 +153,18 @@ public sealed class BreakingChanges(HostSpec wanted, TimeProvider time)
             yield return new("service-cluster-ip-range", "Services have their addresses from it", "add a ServiceCIDR");
         if (!flag("root-ca-file").KeepsAPemBlock)
             yield return new("root-ca-file", "pods would no longer trust the API servers", Bundle);
+        foreach (var name in (string[])["cluster-signing-cert-file", "cluster-signing-kubelet-client-cert-file"])
+        {
+            if (flag(name) is { IsChanged: true, After: [.., var signer] } && !IsTrusted(signer, flag("client-ca-file").After))
+                yield return new(name, "kubelets would be locked out when they renew", "add that CA to --client-ca-file");
+        }
     }
 
     private IEnumerable<Refusal> OfElection(string component, Func<string, FlagChange> flag)
     {
         if (!HasPeers)
             yield break;
-        if (flag("leader-elect") is { IsChanged: true, After: [.., "false"] })
+        if (flag("leader-elect").SwitchedTo == false)
             yield return new("leader-elect", "every control plane would lead", "run only one control plane");
         if (flag("leader-elect-resource-namespace").Or("kube-system").IsChanged)
             yield return new("leader-elect-resource-namespace", "two would lead during the rollout", Restore);
@@ -208,12 +228,23 @@ public sealed class BreakingChanges(HostSpec wanted, TimeProvider time)
         return certificate.MatchesHostname($"{address}");
     }
 
+    /// <summary>True also if a file is not there yet.</summary>
+    private static bool IsTrusted(string signer, IReadOnlyList<string> authorities)
+    {
+        if (authorities is not [.., var bundle] || !File.Exists(signer) || !File.Exists(bundle))
+            return true;
+        using var certificate = HostCertificate.Parse(File.ReadAllText(signer), signer);
+        X509Certificate2Collection listed = [];
+        listed.ImportFromPemFile(bundle);
+        return listed.Contains(certificate) || CertificateAuthority.HasSigned(File.ReadAllText(bundle), certificate);
+    }
+
     private static bool IsOtherFolder(FlagChange folder) =>
         folder is { Before: [.., var before], After: [.., var after] }
         && MountPoints.RealPath(before).TrimEnd('/') != MountPoints.RealPath(after).TrimEnd('/');
 
     private static bool IsBelowDatabase(string quota, IReadOnlyList<string> dataDir) =>
-        long.TryParse(quota, CultureInfo.InvariantCulture, out var bytes)
+        long.TryParse(quota.Replace("_", "", StringComparison.Ordinal), CultureInfo.InvariantCulture, out var bytes)
         && bytes > 0
         && dataDir.Select(folder => new FileInfo(Path.Combine(folder, "member/snap/db"))).Any(file => file.Exists && file.Length > bytes);
 
@@ -249,7 +280,12 @@ public sealed class BreakingChanges(HostSpec wanted, TimeProvider time)
         static IReadOnlyList<string> CommandIn(string manifest)
         {
             var pod = ManifestDifference.Parse(manifest);
-            return [.. ManifestDifference.CommandOf(pod), .. pod.Spec.Containers[0].Args ?? []];
+            // etcd reads ETCD_WAL_DIR as --wal-dir.
+            var variables =
+                from variable in pod.Spec.Containers[0].Env ?? []
+                where pod.Spec.Containers[0].Name == "etcd" && variable.Name.StartsWith("ETCD_", StringComparison.Ordinal)
+                select $"--{variable.Name["ETCD_".Length..].Replace('_', '-').ToLowerInvariant()}={variable.Value}";
+            return [.. variables, .. ManifestDifference.CommandOf(pod), .. pod.Spec.Containers[0].Args ?? []];
         }
     }
 

@@ -91,6 +91,7 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
                     // Before the configuration is stored, so that a run that is cut short leaves a difference for the next.
                     var withDns = current with { Dns = wanted.Dns };
                     await steps.RunAsync("Create missing roles and add-ons", inner => objects.RunAsync(api, withDns, fence, inner), token);
+                    await TrustNewIssuerAsync(api, wanted, token);
                     var first = hostSet.Hosts.First(h => h.IsControlPlane).Host.Name;
                     var changed = await RollOutAsync(
                         api,
@@ -136,6 +137,14 @@ public sealed class ClusterUpgrade(IHostSet hostSet, string program, ISteps step
         if (change.File is null)
             LostSettings.RefuseToLoseProfile(map!, hostSet.First);
         return current;
+    }
+
+    /// <summary>Before any server signs with it: its tokens must outlast a change that is taken back.</summary>
+    private static async Task TrustNewIssuerAsync(ApiClient api, ClusterConfiguration wanted, CancellationToken cancel)
+    {
+        var stored = await ClusterObjects.ConfigurationAsync(api, cancel);
+        if (ServiceAccountIssuers.Untrusted(stored, wanted) is { } issuer)
+            await ClusterObjects.ChangeConfigurationAsync(api, stored with { FormerIssuers = [.. stored.FormerIssuers, issuer] }, cancel);
     }
 
     private async Task RefuseLossAsync(

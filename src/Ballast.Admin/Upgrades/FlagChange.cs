@@ -1,6 +1,5 @@
 using System.Net;
 using Ballast.Admin.Pki;
-using Ballast.ComponentBase.Configuration;
 
 namespace Ballast.Admin.Upgrades;
 
@@ -26,18 +25,8 @@ internal sealed record FlagChange(IReadOnlyList<string> Before, IReadOnlyList<st
     /// <summary>True also if a file cannot be read yet: it may still be copied, and without it the component is rolled back.</summary>
     public bool KeepsAPemBlock => PemBlocks is { IsGivenBothTimes: false } or { Overlaps: true };
 
-    /// <summary>Whether the new EncryptionConfiguration still has every key that the old one encrypts with.</summary>
-    public bool KeepsEncryptionKeys
-    {
-        get
-        {
-            if (Before is not [var before] || (After is [var missing] && !File.Exists(missing)))
-                return true;
-            var writers = ProvidersIn(before).Select(rule => rule.FirstOrDefault()).OfType<string>();
-            var readers = After.SelectMany(ProvidersIn).SelectMany(rule => rule);
-            return !writers.Except(readers.Append("identity")).Any();
-        }
-    }
+    /// <summary>What a switch is changed to, in any of Go's spellings; null if it stays or is left out.</summary>
+    public bool? SwitchedTo => IsChanged && After is [.., var value] ? value.ToLowerInvariant() is "true" or "t" or "1" : null;
 
     public FlagChange Or(params IReadOnlyList<string> defaults) =>
         new(Before.Count > 0 ? Before : defaults, After.Count > 0 ? After : defaults);
@@ -56,14 +45,4 @@ internal sealed record FlagChange(IReadOnlyList<string> Before, IReadOnlyList<st
 
     private static IEnumerable<string> BlocksIn(string file) =>
         PemText.Blocks(File.Exists(file) ? File.ReadAllText(file) : "").Select(block => block.ReplaceLineEndings(""));
-
-    /// <summary>For each rule, its keys in their order. A provider without keys goes by its name.</summary>
-    private static IEnumerable<List<string>> ProvidersIn(string file) =>
-        from rule in ConfigurationFile.Read(file).Document()["resources"].Items()
-        select (
-            from provider in rule["providers"].Items()
-            from kind in provider.Entries()
-            from key in kind.Value["keys"].Items().Select(key => key["secret"].Text()).DefaultIfEmpty(kind.Value["name"].Text())
-            select key ?? kind.Key
-        ).ToList();
 }

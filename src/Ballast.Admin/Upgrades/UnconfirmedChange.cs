@@ -100,6 +100,7 @@ public sealed class UnconfirmedChange(Host host, Daemon daemon, TimeProvider tim
     /// </summary>
     internal async Task<Undone> PutBackAsync(RolloutScope scope, ISteps steps, CancellationToken cancel)
     {
+        await KeepEncryptionAsync(steps, cancel);
         var rollout = RolloutIn(scope);
         List<string> back = [];
         string? daemonError = null;
@@ -119,6 +120,20 @@ public sealed class UnconfirmedChange(Host host, Daemon daemon, TimeProvider tim
         async Task<string> ManifestsAsync(CancellationToken token) => string.Join(", ", await rollout.PutBackAsync(token));
 
         Task<string?> ErrorOfAsync(Func<Task> work) => ChangeFailure.OfAsync(work, cancel);
+    }
+
+    /// <summary>An API server that runs with a new key may have encrypted with it. One that refuses the file exits at once.</summary>
+    private async Task KeepEncryptionAsync(ISteps steps, CancellationToken cancel)
+    {
+        const string Component = "kube-apiserver";
+        var manifest = _paths.Manifest(Component);
+        if (Journal.FormerTextOf(manifest) is not { } former)
+            return;
+        var back = EncryptionChange.WayBack(former, await File.ReadAllTextAsync(manifest, cancel));
+        if (back == former || await new DaemonWatch(_paths, Component, time).SettleAsync(cancel) is not null)
+            return;
+        Journal.ReplaceFormerText(manifest, back);
+        steps.Warn($"the API server keeps its new --{EncryptionChange.Flag}, because it may have encrypted with it: keep that in the file");
     }
 
     private async Task<string> DaemonAsync(CancellationToken cancel)

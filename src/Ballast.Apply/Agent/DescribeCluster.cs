@@ -29,7 +29,17 @@ internal sealed record DescribeCluster(ClusterDocuments? Cluster, bool HasEtcdHo
 
     public IReadOnlyList<string> SkipPhases { get; init; } = [];
 
+    /// <summary>Null to wait as long as a slow cluster takes.</summary>
+    public TimeSpan? Deadline { get; init; }
+
     protected override async Task<ClusterFacts> RunAsync(HostAgent agent, CancellationToken cancel)
+    {
+        using var deadline = new CancellationTokenSource(Deadline ?? Timeout.InfiniteTimeSpan, agent.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
+        return await DescribeAsync(agent, either.Token);
+    }
+
+    private async Task<ClusterFacts> DescribeAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();
         var map = await ClusterObjects.FindMapAsync(api, cancel);

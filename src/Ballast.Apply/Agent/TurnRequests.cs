@@ -6,7 +6,7 @@ namespace Ballast.Apply.Agent;
 /// A control plane watches a host's turn, because a worker may see only its own pods. It holds no lock meanwhile: storage may take an hour
 /// to heal.
 /// </summary>
-internal sealed record BeginTurn(string Node, TurnOptions Options, bool IsCanary) : Request<TurnBaseline>
+internal sealed record BeginTurn(string Node, TurnOptions Options, bool IsCanary, bool RestartsKubelet) : Request<TurnBaseline>
 {
     internal override TimeSpan Waits => Options.Longest;
 
@@ -15,7 +15,7 @@ internal sealed record BeginTurn(string Node, TurnOptions Options, bool IsCanary
     protected override async Task<TurnBaseline> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();
-        return await new TurnWatch(api, Node, Options, agent.Steps, agent.Time).BeginAsync(IsCanary, cancel);
+        return await new TurnWatch(api, Node, Options, agent.Steps, agent.Time).BeginAsync(IsCanary, RestartsKubelet, cancel);
     }
 }
 

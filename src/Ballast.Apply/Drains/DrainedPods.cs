@@ -40,9 +40,9 @@ internal sealed class DrainedPods
     }
 
     /// <summary>By selectors and taints alone. Whether there is room, only the scheduler can tell.</summary>
-    public bool FitsAnotherNode(V1Pod pod) =>
+    public bool FitsANodeBut(IReadOnlyList<string> excluded, V1Pod pod) =>
         _nodes.Values.Any(node =>
-            node.Name() != pod.Spec.NodeName
+            !excluded.Contains(node.Name())
             && IsInService(node)
             && NodeSelector.Matches(pod.Spec, node.Name(), node.Metadata.Labels ?? new Dictionary<string, string>())
             && (node.Spec?.Taints ?? []).All(taint => IsHarmless(taint) || Tolerations.Tolerate(pod.Spec.Tolerations, taint))

@@ -8,11 +8,16 @@ namespace Ballast.Apply.Machines;
 /// <summary>Asks a control plane what the cluster is. Any finished one will do, and those with the newest keys go first.</summary>
 internal sealed class ClusterSurveyor(DescribeCluster request)
 {
+    /// <summary>An API server that a change has broken may hang for minutes, and its undo needs no answer.</summary>
+    private static readonly TimeSpan BeforeAnUndo = TimeSpan.FromSeconds(10);
+
     /// <param name="agents">Those of the survey's hosts, in their order.</param>
     /// <returns>The survey with the cluster's facts or its error, and who has answered.</returns>
     public async Task<(Survey Survey, T? ControlPlane)> RunAsync<T>(Survey survey, IEnumerable<T> agents, CancellationToken cancel)
         where T : class, IAgent
     {
+        var isUndoDue = survey.Hosts.Any(host => host.Facts?.Unconfirmed is { Broken.Count: > 0 });
+        var asked = isUndoDue ? request with { Deadline = BeforeAnUndo } : request;
         List<string> errors = [];
         foreach (var (host, agent) in survey.Hosts.Zip(agents).OrderBy(pair => survey.NewerThan(pair.First).Count()))
         {
@@ -26,7 +31,7 @@ internal sealed class ClusterSurveyor(DescribeCluster request)
             }
             try
             {
-                return (survey with { Cluster = await agent.AskAsync(request, cancel), DescribedBy = host.Name }, agent);
+                return (survey with { Cluster = await agent.AskAsync(asked, cancel), DescribedBy = host.Name }, agent);
             }
             catch (Exception failed) when (failed is IOException or ClusterException)
             {

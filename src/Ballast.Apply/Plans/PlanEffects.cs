@@ -29,7 +29,7 @@ internal sealed class PlanEffects(Survey survey)
         {
             planes += step.Action == StepAction.JoinControlPlane ? 1 : 0;
             voters += AddsMember(step) ? 1 : 0;
-            string[] outages = [.. ApiOutages(step, planes, voters), .. DrainsOf([step]).SelectMany(drain => drain.Outages)];
+            string[] outages = [.. ApiOutages(step, planes, voters), .. DrainOutages(step, earlier: complete)];
             var isCanary = Tried.Contains(step.Action) && ChangesItsHost(step) && withCanary.Add((step.Action, step.Batch));
             complete.Add(
                 step with
@@ -44,10 +44,10 @@ internal sealed class PlanEffects(Survey survey)
 
     public IEnumerable<string> Problems(IEnumerable<PlanStep> steps) =>
         from drain in DrainsOf(steps)
-        from obstacle in drain.Obstacles
+        from obstacle in drain.Obstacles.Distinct()
         select $"{drain.Node} cannot be drained: {obstacle}";
 
-    public IEnumerable<string> Warnings(IEnumerable<PlanStep> steps) => DrainsOf(steps).SelectMany(drain => drain.Warnings);
+    public IEnumerable<string> Warnings(IEnumerable<PlanStep> steps) => DrainsOf(steps).SelectMany(drain => drain.Warnings).Distinct();
 
     private bool AddsMember(PlanStep step) =>
         step.Action is StepAction.JoinWitness or StepAction.JoinEtcd or StepAction.AddEtcdMember
@@ -68,6 +68,16 @@ internal sealed class PlanEffects(Survey survey)
         if (voters <= 2 && step.Effect.Restarts.Contains("etcd"))
             yield return $"the API is down while {host} restarts its etcd member: etcd has no quorum without it";
     }
+
+    private IEnumerable<string> DrainOutages(PlanStep step, List<PlanStep> earlier) =>
+        DrainsOf([step])
+            .SelectMany(drain =>
+                drain.Outages.Concat(
+                    from later in drain.LaterOutages
+                    where earlier.Exists(other => other.Host == later.After && other.Effect.Drains)
+                    select later.Sentence
+                )
+            );
 
     private IEnumerable<DrainForecast> DrainsOf(IEnumerable<PlanStep> steps) =>
         survey.Drains.IntersectBy(steps.Where(step => step.Effect.Drains).Select(step => step.Host), drain => drain.Node);

@@ -44,7 +44,8 @@ internal sealed class Turn(StepContext run)
 
     private async Task<TurnBaseline> BeginAsync(CancellationToken cancel)
     {
-        var asked = run.Agents.ControlPlane.AskAsync(new BeginTurn(_host, _options, IsCanary: run.Step.CanarySeconds > 0), cancel);
+        var request = new BeginTurn(_host, _options, IsCanary: run.Step.CanarySeconds > 0, run.Step.Effect.Restarts.Contains("kubelet"));
+        var asked = run.Agents.ControlPlane.AskAsync(request, cancel);
         if (_options is { Drains: true, Checks.Count: > 0 })
             await run.Progress.RunAsync(_host, "Wait for the health checks", () => asked);
         return await asked;

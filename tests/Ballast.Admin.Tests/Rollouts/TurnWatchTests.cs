@@ -27,6 +27,7 @@ public sealed class TurnWatchTests : IDisposable
     [InlineData("", null)]
     [InlineData("pressure", "gained the condition DiskPressure")]
     [InlineData("eviction", "stopped the pod default/web-1: Evicted")]
+    [InlineData("own limit", null)]
     [InlineData("check", "does not hold for Node w1")]
     public async Task What_is_new_after_the_turn_is_harm(string fault, string? harm)
     {
@@ -39,7 +40,7 @@ public sealed class TurnWatchTests : IDisposable
     [Theory]
     [InlineData("pressure", "")]
     [InlineData("pressure", "eviction")]
-    [InlineData("eviction", "eviction")]
+    [InlineData("eviction", "")]
     [InlineData("check", "")]
     public async Task A_fault_that_the_host_had_before_holds_up_no_change(string before, string after) =>
         Assert.Null(await HarmAsync(before, after));
@@ -63,8 +64,19 @@ public sealed class TurnWatchTests : IDisposable
             );
         var watch = new TurnWatch(_api, "w1", new() { Drains = isUpgrade, Checks = [Check] }, new Substeps(_ => { }), TimeProvider.System);
 
+        foreach (var name in (string[])["web-0", "web-1"])
+        {
+            V1Pod pod = new()
+            {
+                Metadata = new() { Name = name, NamespaceProperty = "default" },
+                Spec = new() { NodeName = "w1", Containers = [] },
+                Status = new() { Phase = "Running" },
+            };
+            await _api.Resources<V1Pod>().CreateAsync(pod, Cancel);
+        }
+
         await CauseAsync(before, pod: "web-0");
-        var baseline = await watch.BeginAsync(isCanary: false, Cancel);
+        var baseline = await watch.BeginAsync(isCanary: false, restartsKubelet: true, Cancel);
         await CauseAsync(after, pod: "web-1");
         return await watch.FindHarmAsync(baseline, TimeSpan.Zero, Cancel);
     }
@@ -77,27 +89,11 @@ public sealed class TurnWatchTests : IDisposable
             await nodes.MergePatchAsync(null, "w1", Pressure, Cancel, subresource: "status");
         if (fault == "check")
             await nodes.MergePatchAsync(null, "w1", """{"spec":{"unschedulable":true}}""", Cancel);
-        if (fault != "eviction")
+        if (fault is not ("eviction" or "own limit"))
             return;
-        V1OwnerReference owner = new()
-        {
-            ApiVersion = "apps/v1",
-            Kind = "ReplicaSet",
-            Name = "web",
-            Uid = "web",
-            Controller = true,
-        };
-        V1Pod evicted = new()
-        {
-            Metadata = new()
-            {
-                Name = pod,
-                NamespaceProperty = "default",
-                OwnerReferences = [owner],
-            },
-            Spec = new() { NodeName = "w1", Containers = [] },
-            Status = new() { Phase = "Failed", Reason = "Evicted" },
-        };
-        await _api.Resources<V1Pod>().CreateAsync(evicted, Cancel);
+        V1PodStatus evicted = new() { Phase = "Failed", Reason = "Evicted" };
+        if (fault == "eviction")
+            evicted.Conditions = [new() { Type = "DisruptionTarget", Status = "True" }];
+        await _api.Resources<V1Pod>().MergePatchAsync("default", pod, new V1Pod { Status = evicted }, Cancel, subresource: "status");
     }
 }

@@ -44,6 +44,30 @@ public sealed class DrainForecastTests
         Assert.StartsWith("w1 warning: ", Assert.Single(Forecast([Pod("w1"), standby], Budget(expected: 1, desired: 1))));
     }
 
+    [Fact]
+    public void The_second_of_two_nodes_has_all_pods_after_the_first_drain() =>
+        Assert.Equal(["w1 after w2", "w2 after w1"], Forecast([Pod("w1"), Pod("w2")]));
+
+    [Fact]
+    public void Two_budgets_on_a_pod_are_an_obstacle()
+    {
+        V1PodDisruptionBudget[] budgets = [Budget(expected: 2, desired: 1), Budget(expected: 2, desired: 1)];
+
+        var forecasts = new DrainForecaster(new([Node("w1"), Node("w2")], [], [Pod("w1"), Pod("w2")]), budgets, getsNewNodes: false).Run();
+
+        Assert.Matches("select the same pod", Assert.Single(forecasts[0].Obstacles));
+    }
+
+    [Fact]
+    public void A_budget_holds_up_the_drain_of_a_pod_that_is_not_ready()
+    {
+        var (unready, budget) = (Pod("w1"), Budget(expected: 1, desired: 1));
+        unready.Status.Conditions = [];
+        budget.Status.CurrentHealthy = 0;
+
+        Assert.Matches("^w1 warning: .*waits until", Assert.Single(Forecast([unready], budget)));
+    }
+
     [Theory]
     [InlineData("Always", "obstacle")]
     [InlineData("Never", "warning")]
@@ -66,6 +90,7 @@ public sealed class DrainForecastTests
                 .Outages.Select(text => $"outage: {text}")
                 .Concat(forecast.Obstacles.Select(text => $"obstacle: {text}"))
                 .Concat(forecast.Warnings.Select(text => $"warning: {text}"))
+                .Concat(forecast.LaterOutages.Select(later => $"after {later.After}"))
             select $"{forecast.Node} {line}",
         ];
     }
@@ -87,6 +112,7 @@ public sealed class DrainForecastTests
             Metadata = new()
             {
                 Name = "web-abc-0",
+                Uid = $"{Guid.NewGuid()}",
                 NamespaceProperty = "shop",
                 Labels = new Dictionary<string, string> { ["role"] = "primary", ["pod-template-hash"] = "abc" },
                 OwnerReferences =
@@ -113,6 +139,7 @@ public sealed class DrainForecastTests
             Status = new()
             {
                 ExpectedPods = expected,
+                CurrentHealthy = expected,
                 DesiredHealthy = desired,
                 DisruptionsAllowed = expected - desired,
             },

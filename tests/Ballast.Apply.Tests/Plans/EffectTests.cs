@@ -46,6 +46,15 @@ public sealed class EffectTests
     }
 
     [Fact]
+    public void An_outage_that_an_earlier_drain_prepares_is_named()
+    {
+        var survey = Five with { Drains = [new("w2", [], [], []) { LaterOutages = [new("w1", "web is down")] }] };
+
+        Assert.Equal(["web is down"], survey.Outdated("w1 w2").Plan.Outages);
+        Assert.Empty(survey.Outdated("w2").Plan.Outages);
+    }
+
+    [Fact]
     public void A_further_plan_stays_within_what_was_shown()
     {
         var shown = Changed(Five, "w1", "kubelet", ChangeKind.KubeletSetting).Plan;

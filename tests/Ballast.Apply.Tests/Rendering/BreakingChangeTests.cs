@@ -21,7 +21,9 @@ public sealed class BreakingChangeTests : IDisposable
     [InlineData("etcd", "name=other")]
     [InlineData("etcd", "initial-advertise-peer-urls=https://10.0.0.11:2390")]
     [InlineData("etcd", "force-new-cluster=true")]
-    [InlineData("etcd", "quota-backend-bytes=10")]
+    [InlineData("etcd", "quota-backend-bytes=1_0")]
+    [InlineData("etcd", "config-file=/etc/etcd.yaml")]
+    [InlineData("kube-controller-manager", "cluster-signing-cert-file=ROOT/etc/kubernetes/pki/front-proxy-ca.crt")]
     [InlineData("kube-apiserver", "etcd-prefix=/other")]
     [InlineData("kube-apiserver", "api-audiences=vault")]
     [InlineData("kube-apiserver", "tls-cert-file=ROOT/etc/kubernetes/pki/etcd/server.crt")]
@@ -34,7 +36,7 @@ public sealed class BreakingChangeTests : IDisposable
     [InlineData("kube-apiserver", "advertise-address=192.0.2.1")]
     [InlineData("kube-controller-manager", "cluster-cidr=10.32.0.0/16")]
     [InlineData("kube-controller-manager", "root-ca-file=ROOT/etc/kubernetes/pki/front-proxy-ca.crt")]
-    [InlineData("kube-controller-manager", "leader-elect=false")]
+    [InlineData("kube-controller-manager", "leader-elect=0")]
     [InlineData("kube-scheduler", "leader-elect-resource-name=other")]
     [InlineData("kubelet", "root-dir=/data/kubelet")]
     [InlineData("kubelet", "pod-manifest-path=/srv/manifests")]
@@ -48,6 +50,8 @@ public sealed class BreakingChangeTests : IDisposable
     [Theory]
     [InlineData("etcd", "wal-dir=ROOT/var/lib/etcd/member/wal/")]
     [InlineData("etcd", "quota-backend-bytes=1000")]
+    [InlineData("etcd", "force-new-cluster=False")]
+    [InlineData("kube-controller-manager", "cluster-signing-cert-file=ROOT/etc/kubernetes/pki/../pki/ca.crt")]
     [InlineData("kube-apiserver", "etcd-prefix=/registry")]
     [InlineData("kube-apiserver", "service-account-issuer=https://oidc.test")]
     [InlineData("kube-apiserver", $"api-audiences=vault,{ControlPlaneManifests.Issuer}")]
@@ -89,6 +93,8 @@ public sealed class BreakingChangeTests : IDisposable
 
     [Theory]
     [InlineData("{secretbox: {keys: [{name: a, secret: new}]}}, {identity: {}}", 1)]
+    [InlineData("{secretbox: {keys: [{name: renamed, secret: old}]}}", 1)]
+    [InlineData("{aescbc: {keys: [{name: a, secret: old}]}}", 1)]
     [InlineData("{identity: {}}, {secretbox: {keys: [{name: a, secret: old}]}}", 0)]
     [InlineData("{aescbc: {keys: [{name: b, secret: new}]}}, {secretbox: {keys: [{name: a, secret: old}]}}", 0)]
     public async Task The_key_that_encrypts_stays(string providers, int refusals)
@@ -106,6 +112,16 @@ public sealed class BreakingChangeTests : IDisposable
             );
     }
 
+    [Theory]
+    [InlineData("{secretbox: {keys: [{name: a, secret: new}]}}, {identity: {}}", 1)]
+    [InlineData("{identity: {}}, {secretbox: {keys: [{name: a, secret: new}]}}", 0)]
+    public async Task No_API_server_encrypts_with_a_key_that_the_others_lack(string providers, int refusals)
+    {
+        var file = _files.Write("keys.yaml", $"resources: [{{resources: [secrets], providers: [{providers}]}}]");
+
+        Assert.Equal(refusals, (await FindAsync("kube-apiserver", $"encryption-provider-config={file}")).Count);
+    }
+
     [Fact]
     public async Task A_former_issuer_stays_trusted_until_the_file_has_named_and_dropped_it()
     {
@@ -116,6 +132,7 @@ public sealed class BreakingChangeTests : IDisposable
         Assert.Matches("former .* stays trusted", await host.ApplyAsync(With("kube-apiserver", New)));
         await host.ApplyAsync(With("kube-apiserver", New, "v=2"));
         Assert.Equal([$"--{New}", $"--{Former}"], Issuers());
+        Assert.Single(await RefusalsAsync(host, With("kube-apiserver", New, "api-audiences=https://oidc.test")));
 
         Assert.Equal("", await host.ApplyAsync(With("kube-apiserver", New, Former)));
         await host.ApplyAsync(With("kube-apiserver", New));

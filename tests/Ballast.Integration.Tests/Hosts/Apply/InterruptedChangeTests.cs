@@ -61,6 +61,48 @@ public sealed class InterruptedChangeTests
     }
 
     [Fact]
+    public async Task An_undo_waits_for_no_hanging_API_server_and_keeps_a_key_that_has_encrypted()
+    {
+        await using var laptop = await SshDatacenter.CreateAsync();
+        var machines = await laptop.MachinesAsync("cp1");
+        await laptop.DescribeAsync(machines, Settings);
+        await laptop.ApplyAsync();
+
+        await laptop.DescribeAsync(
+            machines,
+            Settings + Cluster + "apiServer: {extraArgs: [{name: etcd-servers, value: 'https://127.0.0.1:2399'}]}"
+        );
+        await laptop.InterruptApplyAsync(machines[0], $"{Until($"grep -q :2399 {Files}")}; sleep 7");
+        await laptop.DescribeAsync(machines, Settings);
+        Assert.Matches("(?s)Undo its interrupted change.*matches", await laptop.MustAsync("timeout 240 ballast apply -f cluster.yaml"));
+
+        const string Keys = "/etc/kubernetes/pki/keys.yaml";
+        await machines[0]
+            .MustAsync(
+                $$"""
+                cat >{{Keys}} <<END
+                apiVersion: apiserver.config.k8s.io/v1
+                kind: EncryptionConfiguration
+                resources:
+                  - resources: [secrets]
+                    providers:
+                      - secretbox: {keys: [{name: a, secret: $(openssl rand -base64 32)}]}
+                      - identity: {}
+                END
+                """
+            );
+        var encrypting = $"apiServer: {{extraArgs: [{{name: encryption-provider-config, value: {Keys}}}]}}\n";
+        await laptop.DescribeAsync(machines, Settings + Cluster + encrypting + "scheduler: {extraArgs: [{name: config, value: /broken}]}");
+        await laptop.InterruptApplyAsync(machines[0], Until(IsBroken));
+        await laptop.KubectlAsync("create secret generic meanwhile --from-literal a=b");
+
+        await laptop.DescribeAsync(machines, Settings);
+        Assert.Matches("(?s)keeps its new --encryption-provider-config.*could not be read", await laptop.BallastAsync("apply", code: 1));
+        await laptop.KubectlAsync("get secret meanwhile");
+        laptop.Site.HasPassed = true;
+    }
+
+    [Fact]
     public async Task A_control_plane_gets_back_the_kubeconfig_of_its_kubelet()
     {
         await using var laptop = await SshDatacenter.CreateAsync();
