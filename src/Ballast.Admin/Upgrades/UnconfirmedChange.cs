@@ -164,7 +164,7 @@ public sealed class UnconfirmedChange(Host host, Daemon daemon, TimeProvider tim
     {
         public string Sentence =>
             Back.Count == 0
-                ? $"nothing had been changed on {Host}"
+                ? $"no file had been changed on {Host}"
                 : $"the old {string.Join(" and ", Back)} of {Host} {(Back[^1] == "manifests" ? "are" : "is")} back";
     }
 }

@@ -82,12 +82,14 @@ internal sealed class PlanRunner(
     {
         var (host, first) = failures[0];
         var hint = first is ClusterException { Hint: { } own } ? $"{(host.Length == 0 ? "" : $"on {host}: ")}{own}; then " : null;
-        var lines = failures.Select(failure =>
-            failure.Host.Length == 0 ? failure.Error.Message : $"{failure.Host}: {failure.Error.Message}"
-        );
+        var lines = failures.Select(failure => WithHost(failure.Host, failure.Error.Message));
         return new(string.Join("\n  ", lines), cause: first)
         {
             Hint = $"{hint}run {survey.Maintenance?.Options.Command ?? "apply"} again: it goes on from here",
         };
     }
+
+    /// <summary>A command such as <c>upgrade node</c> names its host already.</summary>
+    private static string WithHost(string host, string message) =>
+        host.Length == 0 || message.StartsWith($"{host}: ", StringComparison.Ordinal) ? message : $"{host}: {message}";
 }
