@@ -117,6 +117,7 @@ public sealed class PatchCasesTests
 
         // A flag drains nothing, and may be what mends the fault.
         Assert.Matches("fails already.*does not hold for Node cp1", await _laptop.BallastAsync("apply"));
+        await _laptop.KubectlAsync("label node cp1 healed=yes");
     }
 
     private async Task<string> PatchAsync(string flags = "--dry-run", int code = 0)
