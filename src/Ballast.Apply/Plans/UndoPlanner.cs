@@ -29,7 +29,7 @@ internal sealed class UndoPlanner(Survey survey)
                 GoesOn = true,
             },
         ];
-        return steps is [] ? null : Planner.PreliminaryPlan(steps, "the rest is planned after that undo");
+        return steps is [] ? null : Planner.PreliminaryPlan(new PlanEffects(survey).Complete(steps), "the rest is planned after that undo");
     }
 
     private string? WhyUndone(SurveyedHost host)

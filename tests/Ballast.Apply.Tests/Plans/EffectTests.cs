@@ -28,6 +28,18 @@ public sealed class EffectTests
     }
 
     [Fact]
+    public void An_undo_names_its_outage()
+    {
+        var single = Scene.Running("cp1");
+        var host = single.Hosts[0];
+        var facts = host.Facts! with { Unconfirmed = new(["kube-apiserver", "kube-scheduler"], Broken: ["kube-scheduler"], null) };
+
+        var plan = Planner.Preliminary(single with { Hosts = [host with { Facts = facts }] })!;
+
+        Assert.Matches("only control plane", Assert.Single(plan.Outages));
+    }
+
+    [Fact]
     public void The_first_control_plane_and_the_first_worker_are_canaries()
     {
         var all = Five.Hosts.Aggregate(Five, (survey, host) => Changed(survey, host.Name, "kubelet", ChangeKind.KubeletSetting));
