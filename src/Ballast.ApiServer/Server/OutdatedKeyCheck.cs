@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Ballast.ApiServer.Registry;
 using Ballast.ApiServer.Storage;
@@ -32,6 +33,12 @@ internal sealed class OutdatedKeyCheck(TokenKeySet own, string address, IObjectS
 
     private bool IsNewer(StoredObject lease) =>
         lease.Key != address
-        && lease.ToDocument().Text("metadata", "annotations", Annotation)?.Split(';') is [var signs, var accepts, var replaced, ..]
+        && KeysIn(lease).Split(';') is [var signs, var accepts, var replaced, ..]
         && own.IsOlderThan(new(signs, accepts.Split(','), replaced.Split(',')));
+
+    /// <summary>Each version of a lease is parsed once, and not for every <c>/readyz</c>.</summary>
+    private string KeysIn(StoredObject lease) => Encoding.UTF8.GetString(lease.FormFor(this, ReadAnnotation).Span);
+
+    private static ReadOnlyMemory<byte> ReadAnnotation(StoredObject lease) =>
+        Encoding.UTF8.GetBytes(lease.ToDocument().Text("metadata", "annotations", Annotation) ?? "");
 }

@@ -2,13 +2,11 @@ using System.Buffers;
 using Ballast.ApiServer.Handlers;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Health;
-using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.ApiServer.Server;
 
 /// <summary>
-/// Serves <see cref="HeartbeatApi"/>, so that the load balancers of a thousand nodes need not ask. All whose heartbeats are due together
-/// share one run of the checks. Safe for concurrent use.
+/// Serves <see cref="HeartbeatApi"/>, so that the load balancers of a thousand nodes need not ask. Safe for concurrent use.
 /// </summary>
 /// <param name="isReady">Runs the checks of <c>/readyz</c>.</param>
 internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider time)
@@ -22,27 +20,31 @@ internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider ti
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(20);
     private static readonly TimeSpan ShortestPeriod = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LongestPeriod = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Prompt = TimeSpan.FromMilliseconds(250);
 
+    private readonly HeartbeatSchedule _schedule = new(isReady, time);
     private readonly Lock _gate = new(); // Guards the fields below.
     private readonly Dictionary<string, int> _streams = []; // by user
     private int _allStreams;
-    private (long AskedAt, Task<bool> IsReady)? _last;
 
     /// <summary>Ends the answer when the server is no longer ready.</summary>
     /// <returns>False, with nothing sent, if the request is to get the usual answer.</returns>
     public async Task<bool> TryServeAsync(ApiRequest request, CancellationToken shuttingDown)
     {
-        if (PeriodOf(request) is not { } period || !await Ask().IsReady.WaitAsync(request.Cancel) || !TryCount(request.User.Name, +1))
+        if (PeriodOf(request) is not { } period)
+            return false;
+        if (await _schedule.CurrentAsync().WaitAsync(request.Cancel) is null)
+            return false;
+        if (!TryCount(request.User.Name, +1))
             return false;
         using var deadline = new CancellationTokenSource(Lifetime, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Cancel, request.Draining, shuttingDown, deadline.Token);
         var output = request.Http.Response.BodyWriter;
+        var group = _schedule.Join(period);
         try
         {
             Answer.Begin(request, 200, HeartbeatApi.MediaType);
             await output.FlushAsync(end.Token);
-            while (await NextAsync(period, end.Token) is { } heartbeat)
+            while (await _schedule.NextAsync(group).WaitAsync(end.Token) is { } heartbeat)
             {
                 output.Write([heartbeat]);
                 await output.FlushAsync(end.Token);
@@ -51,19 +53,10 @@ internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider ti
         catch (OperationCanceledException) when (end.IsCancellationRequested) { }
         finally
         {
+            _schedule.Leave(group);
             TryCount(request.User.Name, -1);
         }
         return true;
-    }
-
-    /// <summary>The next heartbeat, once it is due; null if the server is not ready then.</summary>
-    public async Task<byte?> NextAsync(TimeSpan period, CancellationToken cancel)
-    {
-        await Ticker.NextAsync(period, time, cancel);
-        var (askedAt, answer) = Ask();
-        if (!await answer.WaitAsync(cancel))
-            return null;
-        return time.GetElapsedTime(askedAt) <= Prompt ? HeartbeatApi.Prompt : HeartbeatApi.Slow;
     }
 
     /// <summary>Anonymous clients may not hold a request open.</summary>
@@ -83,20 +76,11 @@ internal sealed class ReadyzHeartbeats(Func<Task<bool>> isReady, TimeProvider ti
             var count = _streams.GetValueOrDefault(user) + change;
             if (count > MostPerUser || _allStreams + change > MostInAll)
                 return false;
-            (_streams[user], _allStreams) = (count, _allStreams + change);
+            _streams[user] = count;
+            _allStreams += change;
             if (count == 0)
                 _streams.Remove(user);
             return true;
-        }
-    }
-
-    private (long AskedAt, Task<bool> IsReady) Ask()
-    {
-        lock (_gate)
-        {
-            if (_last is not { } last || time.GetElapsedTime(last.AskedAt) > Prompt)
-                _last = last = (time.GetTimestamp(), isReady());
-            return last;
         }
     }
 }

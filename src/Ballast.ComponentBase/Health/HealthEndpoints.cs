@@ -20,6 +20,10 @@ public sealed record HealthCheck(string Name, Func<CancellationToken, ValueTask<
 /// </summary>
 public sealed class HealthEndpoints(string path, IReadOnlyList<HealthCheck> checks, Action<string, string> failed)
 {
+    private readonly Dictionary<string, HealthMetrics.OfCheck> _metrics = checks
+        .DistinctBy(check => check.Name)
+        .ToDictionary(check => check.Name, check => new HealthMetrics.OfCheck(check.Name, path[1..]));
+
     /// <summary>The path it serves, without a trailing slash.</summary>
     public string Path { get; } = path;
 
@@ -79,7 +83,7 @@ public sealed class HealthEndpoints(string path, IReadOnlyList<HealthCheck> chec
     private async ValueTask<bool> PassesAsync(HealthCheck check, CancellationToken cancel)
     {
         var reason = await RunAsync(check, cancel);
-        HealthMetrics.Record(check.Name, Path[1..], passed: reason is null);
+        _metrics[check.Name].Record(passed: reason is null);
         if (reason is not null)
             failed($"{Path[1..]} check failed: {check.Name}", reason);
         return reason is null;

@@ -13,9 +13,21 @@ internal static class HealthMetrics
     private static readonly Counter All = WithCustomRegistry(Registry)
         .CreateCounter("kubernetes_healthchecks_total", "Results of health checks.", "name", "type", "status");
 
-    public static void Record(string check, string endpoint, bool passed)
+    /// <summary>The series of one check. They are looked up once, because after a failure a thousand nodes ask at the same time.</summary>
+    public sealed class OfCheck(string check, string endpoint)
     {
-        Last.WithLabels(check, endpoint).Set(passed ? 1 : 0);
-        All.WithLabels(check, endpoint, passed ? "success" : "error").Inc();
+        private Gauge.Child? _last;
+        private Counter.Child? _successes;
+        private Counter.Child? _errors;
+
+        public void Record(bool passed)
+        {
+            _last ??= Last.WithLabels(check, endpoint);
+            _last.Set(passed ? 1 : 0);
+            if (passed)
+                (_successes ??= All.WithLabels(check, endpoint, "success")).Inc();
+            else
+                (_errors ??= All.WithLabels(check, endpoint, "error")).Inc();
+        }
     }
 }

@@ -9,37 +9,73 @@ namespace Ballast.ComponentBase.Serving;
 /// Buffers for connections, four times the size of Kestrel's own. Kestrel encrypts and sends buffer by buffer: a large answer then takes a
 /// quarter of the TLS records, and of the steps around each.
 /// </summary>
+/// <remarks>
+/// An event for a thousand watchers needs thousands of blocks for a moment. Making them anew each time would start the collections that
+/// stop a server longest, because pinned blocks count as old objects. So blocks are kept for as long as they are needed now and then.
+/// </remarks>
 internal sealed class LargeBlockPool : MemoryPool<byte>
 {
+    /// <summary>A block that nobody has needed for so long is left to the garbage collector.</summary>
+    public static readonly TimeSpan IdleTime = TimeSpan.FromMinutes(1);
+
     /// <summary>The most a TLS record holds.</summary>
     private const int BlockSize = 16 * 1024;
 
-    /// <summary>
-    /// The most blocks kept for reuse; more is left to the garbage collector, so that a burst does not cost memory forever.
-    /// </summary>
-    private const int MostKept = 256;
+    private const int MostKept = 8192;
 
     private readonly ConcurrentQueue<Block> _free = new();
+    private readonly ITimer _timer;
+    private int _freeCount;
+
+    /// <summary>The fewest blocks that were free since the last trim. Races only make it a little wrong.</summary>
+    private int _unneeded;
+
+    public LargeBlockPool(TimeProvider time) => _timer = time.CreateTimer(_ => Trim(), null, IdleTime, IdleTime);
 
     public override int MaxBufferSize => BlockSize;
+
+    internal int FreeCount => _freeCount;
 
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(minBufferSize, BlockSize);
-        return _free.TryDequeue(out var block) ? block : new Block(this);
+        return TryTake() ?? new Block(this);
     }
 
-    protected override void Dispose(bool disposing) => _free.Clear();
+    protected override void Dispose(bool disposing)
+    {
+        _timer.Dispose();
+        _free.Clear();
+    }
+
+    private Block? TryTake()
+    {
+        if (!_free.TryDequeue(out var block))
+            return null;
+        var left = Interlocked.Decrement(ref _freeCount);
+        if (left < _unneeded)
+            _unneeded = left;
+        return block;
+    }
 
     private void Return(Block block)
     {
-        if (_free.Count < MostKept)
-            _free.Enqueue(block);
+        if (_freeCount >= MostKept)
+            return;
+        Interlocked.Increment(ref _freeCount);
+        _free.Enqueue(block);
+    }
+
+    private void Trim()
+    {
+        for (var surplus = _unneeded; surplus > 0; surplus--)
+            TryTake();
+        _unneeded = _freeCount;
     }
 
     internal sealed class Factory : IMemoryPoolFactory<byte>
     {
-        public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new LargeBlockPool();
+        public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new LargeBlockPool(TimeProvider.System);
     }
 
     // Disposing returns the block to the pool.

@@ -8,8 +8,6 @@ namespace Ballast.ApiServer.Tests.Server;
 
 public sealed class ReadyzHeartbeatsTests(ApiServerFixture fixture)
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
-
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -80,21 +78,6 @@ public sealed class ReadyzHeartbeatsTests(ApiServerFixture fixture)
         using var client = fixture.Server.ClientFor(user);
         await Eventually.TrueAsync(async () => (await client.GetAsync(path, Cancel)).IsSuccessStatusCode, path);
         Assert.Equal("ok", await client.GetStringAsync(path, Cancel));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task All_that_are_due_share_one_run_of_the_checks(bool isReady)
-    {
-        var (time, runs) = (new FakeTimeProvider(), 0);
-        var heartbeats = new ReadyzHeartbeats(() => Task.FromResult(++runs > 0 && isReady), time);
-        var due = Enumerable.Range(0, 100).Select(_ => heartbeats.NextAsync(Period, Cancel)).ToList();
-
-        time.Advance(Period);
-
-        Assert.All(await Task.WhenAll(due), heartbeat => Assert.Equal(isReady ? HeartbeatApi.Prompt : null, heartbeat));
-        Assert.Equal(1, runs);
     }
 
     /// <summary>The real clock, but the shutdown delay lasts until the test ends it. Its end would close every stream anyway.</summary>

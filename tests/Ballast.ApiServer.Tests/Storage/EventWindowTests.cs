@@ -59,7 +59,7 @@ public sealed class EventWindowTests
     }
 
     [Fact]
-    public void A_cache_expires_its_changes_when_it_sends_bookmarks()
+    public void A_quiet_cache_expires_its_changes()
     {
         var cache = new ResourceCache(CodecOf("pods"), new ResourceCacheMetrics(NewMetrics(), Resource), _time);
         var epoch = new object();
@@ -71,7 +71,7 @@ public sealed class EventWindowTests
         _time.Advance(TimeSpan.FromSeconds(76));
         Assert.Equal(500, cache.ChangesOf("a", after: 10)?.Count);
 
-        cache.Bookmark(510);
+        cache.ExpireHistory();
 
         Assert.Null(cache.ChangesOf("a", after: 409));
         Assert.Equal(EventWindow.Fewest, cache.ChangesOf("a", after: 410)?.Count);

@@ -279,7 +279,7 @@ public sealed partial class CachedStorage : IStorage
     {
         using var timer = new PeriodicTimer(BookmarkInterval, _time);
         while (await timer.WaitForNextTickAsync(stop))
-            _feed.Bookmark();
+            await _feed.BookmarkAsync(stop);
     }
 
     private async Task CountEventsRegularlyAsync(CancellationToken stop)

@@ -207,15 +207,17 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         }
     }
 
-    /// <summary>Tells the watchers that ask for it that they have seen everything up to <paramref name="version"/>.</summary>
-    public void Bookmark(long version)
+    public List<CacheWatcher> WatchersOfBookmarks()
     {
         lock (_gate)
-        {
-            foreach (var watcher in _watchers.Values.SelectMany(w => w).Where(w => w.WantsBookmarks))
-                watcher.QueueBookmark(Math.Max(version, _state.Version));
-            _window.Expire(); // those watchers can now resume without it
-        }
+            return [.. _watchers.Values.SelectMany(w => w).Where(w => w.WantsBookmarks)];
+    }
+
+    /// <summary>Forgets old changes. Watchers that have just had a bookmark can resume without them.</summary>
+    public void ExpireHistory()
+    {
+        lock (_gate)
+            _window.Expire();
     }
 
     /// <summary>Tells one watcher that it has seen everything up to <paramref name="version"/>.</summary>

@@ -259,12 +259,27 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
         return null;
     }
 
-    /// <summary>Passes the revision on to watchers that asked for bookmarks.</summary>
-    public void Bookmark()
+    /// <summary>
+    /// Passes the revision on to watchers that asked for bookmarks. Requests would wait behind thousands of those, so they go out in
+    /// batches. The last batch leaves within 10 s, before a cache forgets the changes since its watchers' previous bookmark.
+    /// </summary>
+    public async Task BookmarkAsync(CancellationToken stop)
     {
-        var revision = Revision;
-        foreach (var cache in _caches.Values)
-            cache.Bookmark(revision);
+        const int SmallestBatch = 100;
+        const int MostBatches = 200;
+        var pause = TimeSpan.FromMilliseconds(50);
+
+        var caches = _caches.Values.ToList();
+        var watchers = caches.SelectMany(cache => cache.WatchersOfBookmarks(), (cache, watcher) => (cache, watcher)).ToList();
+        var batchSize = Math.Max(SmallestBatch, watchers.Count / MostBatches + 1);
+        foreach (var (index, (cache, watcher)) in watchers.Index())
+        {
+            if (index > 0 && index % batchSize == 0)
+                await Task.Delay(pause, time, stop);
+            cache.Bookmark(watcher, Revision);
+        }
+        foreach (var cache in caches)
+            cache.ExpireHistory();
     }
 
     [LoggerMessage(LogLevel.Warning, "etcd watch lost, relisting all caches: {Reason}")]
