@@ -10,28 +10,23 @@ namespace Ballast.Client;
 
 /// <summary>Creates API clients that survive the failure of their server.</summary>
 /// <remarks>
-/// While anything is in flight, a watch included, a dead host is noticed within about six seconds, and a stopped server within twenty.
+/// While anything is in flight, a watch included, pings notice a failed server: see <see cref="ConnectionSettings"/>.
 /// Reads, and writes that were never sent, are retried for about two seconds; a write whose response was lost is not,
 /// because only the caller knows whether it is safe to repeat. The CA is read again for every new connection. A changed client certificate
-/// is used for new requests about a second later; in-flight requests finish on their existing connection. A connection is not used for new
-/// requests for longer than five minutes.
+/// is used for new requests about a second later; in-flight requests finish on their existing connection.
 /// </remarks>
 public static class ClientFactory
 {
     private const string PodAuthorities = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt";
-
-    internal static readonly KeepAlive KeepAlive = new(
-        PingAfter: TimeSpan.FromSeconds(2),
-        AcknowledgeWithin: TimeSpan.FromSeconds(4),
-        AnswerWithin: TimeSpan.FromSeconds(15)
-    );
 
     /// <summary>
     /// With TLS. A handshake that is given up costs a busy server another. But it must end before the request's own limit, or a write that
     /// was never sent would not be sent again.
     /// </summary>
     internal static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(25);
-    private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(5);
+
+    /// <summary>After <see cref="HttpTransport.DisableWindowSizing"/> it does not grow, and .NET's 64 KiB would slow down a list.</summary>
+    private const int StreamWindow = 1 << 20;
 
     /// <summary>A client for the current context of a kubeconfig file.</summary>
     /// <param name="kubeconfigPath">The file; paths in it are relative to it.</param>
@@ -64,11 +59,24 @@ public static class ClientFactory
 
     /// <summary>A client for the kubeconfig that a component's flag names.</summary>
     /// <exception cref="UsageException">The file is missing or wrong.</exception>
-    public static ApiClient FromFlag(string flag, string kubeconfigPath, string userAgent)
+    public static ApiClient FromFlag(string flag, string kubeconfigPath, string userAgent) =>
+        NamingFlag(flag, () => Create(kubeconfigPath, userAgent));
+
+    /// <summary>As <see cref="FromFlag"/>, for a component that every node runs. It sends as little as its load balancer allows.</summary>
+    /// <exception cref="UsageException">The file is missing or wrong.</exception>
+    public static ApiClient ForNode(string flag, string kubeconfigPath, string userAgent) => NamingFlag(flag, () =>
+        {
+            var file = new KubeconfigFile(kubeconfigPath);
+            var settings = ConnectionSettings.OfNode(file.Current.Config);
+            var transport = Transport(file, withCertificate: true, fence: null, proxy: null, settings: settings);
+            return new ApiClient(file.Current.Config, transport, userAgent);
+        });
+
+    private static ApiClient NamingFlag(string flag, Func<ApiClient> create)
     {
         try
         {
-            return Create(kubeconfigPath, userAgent);
+            return create();
         }
         catch (Exception wrong) when (wrong is k8s.Exceptions.KubeConfigException or IOException)
         {
@@ -93,9 +101,10 @@ public static class ClientFactory
         var file = new KubeconfigFile(kubeconfigPath);
         var config = KubeconfigReader.Load(kubeconfigPath);
         (config.Host, config.TlsServerName) = ($"https://{server}", "kubernetes.default.svc");
+        var settings = pings ? ConnectionSettings.Default : ConnectionSettings.Default with { KeepAlive = null };
         var sockets = new CertificateRotationHandler(
             file,
-            certificate => Sockets(config, TrustOf(file), certificate, proxy, pings),
+            certificate => Sockets(config, TrustOf(file), certificate, proxy, settings),
             TimeProvider.System
         );
         return new ApiClient(config, new RequestTimeoutHandler(TimeProvider.System, sockets), userAgent);
@@ -154,7 +163,7 @@ public static class ClientFactory
 
     private static ApiClient WithToken(KubernetesClientConfiguration config, ServerTrust trust, string userAgent)
     {
-        var sockets = Sockets(config, trust, null, proxy: null);
+        var sockets = Sockets(config, trust, null, proxy: null, ConnectionSettings.Default);
         return new ApiClient(config, Patient(sockets, null, TimeProvider.System), userAgent);
     }
 
@@ -163,13 +172,15 @@ public static class ClientFactory
         bool withCertificate,
         WriteFence? fence,
         ProxyRules? proxy,
-        TimeSpan retryFor = default
+        TimeSpan retryFor = default,
+        ConnectionSettings? settings = null
     )
     {
-        HttpMessageHandler sockets = withCertificate
-            ? new CertificateRotationHandler(file, certificate => Sockets(file, certificate, proxy), TimeProvider.System)
-            : Sockets(file, null, proxy);
+        HttpMessageHandler sockets = withCertificate ? new CertificateRotationHandler(file, Connect, TimeProvider.System) : Connect(null);
         return Patient(new RequestMetricsHandler(TimeProvider.System, sockets), fence, TimeProvider.System, retryFor);
+
+        SocketsHttpHandler Connect(X509Certificate2? certificate) =>
+            Sockets(file.Current.Config, TrustOf(file), certificate, proxy, settings ?? ConnectionSettings.Default);
     }
 
     /// <summary>Wraps the transport so that each attempt has its own timeout and is fenced.</summary>
@@ -179,15 +190,12 @@ public static class ClientFactory
             RetryFor = retryFor,
         };
 
-    private static SocketsHttpHandler Sockets(KubeconfigFile file, X509Certificate2? clientCertificate, ProxyRules? proxy) =>
-        Sockets(file.Current.Config, TrustOf(file), clientCertificate, proxy);
-
     private static SocketsHttpHandler Sockets(
         KubernetesClientConfiguration config,
         ServerTrust trust,
         X509Certificate2? clientCertificate,
         ProxyRules? proxy,
-        bool pings = true
+        ConnectionSettings settings
     )
     {
         var sockets = new HttpTransport
@@ -197,9 +205,10 @@ public static class ClientFactory
             ServerName = config.TlsServerName is { Length: > 0 } name ? name : null,
             ClientCertificate = clientCertificate is null ? null : () => clientCertificate,
             ConnectTimeout = ConnectTimeout,
-            KeepAlive = pings ? KeepAlive : null,
-            ConnectionLifetime = ConnectionLifetime,
+            KeepAlive = settings.KeepAlive,
+            ConnectionLifetime = settings.Lifetime,
         }.CreateHandler();
+        sockets.InitialHttp2StreamWindowSize = StreamWindow;
         sockets.AutomaticDecompression = DecompressionMethods.GZip;
         return sockets;
     }

@@ -4,6 +4,7 @@ using Ballast.Client;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Flags;
+using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.Supervision;
 using Ballast.Kubelet.Certificates;
 using Ballast.Kubelet.Configuration;
@@ -49,9 +50,10 @@ public static class KubeletCommand
         // A machine's own root is shared by systemd. The hosts of `up` often run in a container, which has none.
         if (options.HostRoot != "/")
             Mounts.Share(options.RootFolder);
+        HttpTransport.DisableWindowSizing();
         await BootstrapAsync(options, context, cancel);
         await using var runtimes = RuntimeEndpoint.Create(options, context.Time, context.Logs);
-        using var api = options.KubeconfigPath is { } kubeconfig ? ClientFactory.FromFlag("kubeconfig", kubeconfig, "kubelet") : null;
+        using var api = options.KubeconfigPath is { } kubeconfig ? ClientFactory.ForNode("kubeconfig", kubeconfig, "kubelet") : null;
         var clone = new CloneVerdict(options, context.Time, logger);
         try
         {

@@ -86,6 +86,7 @@ public sealed class ApiLoadBalancer : IDisposable
         if (options.Kubeconfig.Length > 0)
             _follower = new EndpointsFollower(
                 trust,
+                _probe.Http,
                 Reachable(_listener.Endpoint),
                 _pool,
                 state,

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.Tracing;
 using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.LoadBalancer.Backends;
@@ -77,8 +78,7 @@ public static class LoadBalancerCommand
                     DrainTimeout = drainTimeout.Value,
                     TracingEndpoint = tracing.Value.Length == 0 ? null : Collector(tracing.Name, tracing.Value),
                 };
-                // Or .NET would answer every other heartbeat with a ping, to size a window that no answer here fills.
-                AppContext.SetSwitch("System.Net.SocketsHttpHandler.Http2FlowControl.DisableDynamicWindowSizing", true);
+                HttpTransport.DisableWindowSizing();
                 using var balancer = new ApiLoadBalancer(options, Prometheus.Metrics.DefaultRegistry, context.Time, context.Logs);
                 context
                     .Logs.CreateLogger<ApiLoadBalancer>()

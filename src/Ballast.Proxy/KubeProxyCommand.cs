@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Ballast.Client;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
+using Ballast.ComponentBase.Http;
 using Ballast.Proxy.ApiServers;
 using Ballast.Proxy.Kernel;
 using Ballast.Proxy.LoadBalancers;
@@ -43,6 +44,7 @@ public static class KubeProxyCommand
         var log = context.Logs.CreateLogger<KubeProxy>();
         foreach (var warning in flags.Warnings)
             log.LogWarning("{Warning}", warning);
+        HttpTransport.DisableWindowSizing();
         using var client = Connect(flags.Kubeconfig.Value);
         foreach (var lack in await KernelSetup.CheckAsync(tools, cancel))
             log.LogWarning("{Warning}", lack);
@@ -58,7 +60,7 @@ public static class KubeProxyCommand
                 ?? throw new UsageException(
                     "--kubeconfig is required outside a pod, for example --kubeconfig=/etc/kubernetes/kubelet.conf"
                 );
-        return ClientFactory.FromFlag("kubeconfig", kubeconfig, "kube-proxy");
+        return ClientFactory.ForNode("kubeconfig", kubeconfig, "kube-proxy");
     }
 
     internal static async Task CleanUpAsync(NetworkTools tools, ILogger log, CancellationToken cancel)

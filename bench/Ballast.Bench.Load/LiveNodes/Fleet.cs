@@ -48,6 +48,7 @@ internal sealed class Fleet : IAsyncDisposable
         await administrator.EnsureAsync(Bindings, LiveObjects.Binding("system:node-proxier", "system:nodes"), cancel);
         await administrator.EnsureAsync("/apis/rbac.authorization.k8s.io/v1/clusterroles", LiveObjects.OurProxyRole, cancel);
         await administrator.EnsureAsync(Bindings, LiveObjects.Binding("bench:proxy", "system:nodes"), cancel);
+        await administrator.EnsureAsync("/api/v1/namespaces/kube-system/configmaps", LiveObjects.ClusterConfiguration, cancel);
         for (var i = 0; i < LiveObjects.Services; i++)
             await administrator.EnsureAsync("/api/v1/namespaces/default/services", LiveObjects.Service(i), cancel);
         await Parallel.ForEachAsync(

@@ -4,23 +4,30 @@ using Ballast.Admin.Setup;
 using Ballast.ApiMachinery.Protobuf;
 using Ballast.Bench.Load.Api;
 using Ballast.Bench.Load.Objects;
+using Ballast.Client;
+using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Supervision;
 using Ballast.LoadBalancer.Backends;
 
 namespace Ballast.Bench.Load.LiveNodes;
 
-/// <summary>What a worker asks of the API, ours or upstream's, with a connection for each of its components.</summary>
+/// <summary>
+/// What a worker asks of the API, ours or upstream's, with a connection for its kubelet and one for kube-proxy. Ours follows
+/// <c>docs/internals/node-budget.md</c>.
+/// </summary>
 internal sealed class LiveNode : IDisposable
 {
     private const string Leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
     private const string Slices = "/apis/discovery.k8s.io/v1/endpointslices";
     private const string Networking = "/apis/networking.k8s.io/v1";
+    private const string ConfigMaps = "/api/v1/namespaces/default/configmaps";
     private const string Protobuf = ProtobufObject.MediaType;
 
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StatusInterval = TimeSpan.FromMinutes(5);
 
-    // Only our kubelet asks for the server's version, and reads its Node beside watching it.
+    // Only our kubelet asks for the server's version, reads its Node beside watching it, and reads its pods' ConfigMaps again.
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan VersionInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ReadInterval = TimeSpan.FromMinutes(2);
 
@@ -32,7 +39,7 @@ internal sealed class LiveNode : IDisposable
     private readonly string _kubeconfig;
     private readonly ApiConnection _api; // The kubelet's.
     private readonly ApiConnection _proxy;
-    private readonly ApiConnection _balancer;
+    private readonly PeerEndpoint _peers = new();
     private readonly NodeBalancer? _local;
     private readonly Reflector[] _reflectors;
     private string _uid = "";
@@ -43,11 +50,10 @@ internal sealed class LiveNode : IDisposable
     {
         (_number, _name, _timings, _planes) = (number, LiveObjects.NodeName(number), timings, planes);
         _kubeconfig = planes.Admit(HostFiles.NodeUser(_name));
-        var pingAfter = TimeSpan.FromSeconds(planes.AreOurs ? 2 : 30);
+        var pingAfter = planes.AreOurs ? ConnectionSettings.BehindNodeLocalBalancer.KeepAlive!.PingAfter : TimeSpan.FromSeconds(30);
         _local = planes.AreOurs ? new(_kubeconfig, planes.Addresses, OnEjection) : null;
         _api = planes.Connect(_kubeconfig, pingAfter, server => Server = server, _local);
         _proxy = planes.Connect(_kubeconfig, pingAfter, balancer: _local);
-        _balancer = planes.Connect(_kubeconfig, balancer: _local);
         _reflectors = [.. planes.AreOurs ? OurWatches() : UpstreamsWatches()];
     }
 
@@ -66,6 +72,9 @@ internal sealed class LiveNode : IDisposable
     public (int OfClients, int OfChecks) Handshakes => _local is null ? default : (_local.Dials, _local.HealthConnections);
 
     public bool WasTakenForLost { get; private set; }
+
+    /// <summary>Its Lease was late, and our controller manager left its pods alone because its kubelet vouched for them.</summary>
+    public bool WasSpared { get; private set; }
 
     /// <summary>Its balancer has ejected one of the two servers that are only killed at the end.</summary>
     public bool HasEjectedSurvivor { get; private set; }
@@ -87,35 +96,40 @@ internal sealed class LiveNode : IDisposable
         Retry.UntilDoneAsync(
             async attempt =>
             {
-                await _api.EnsureAsync("/api/v1/nodes?fieldManager=kubelet", LiveObjects.Node(_number), attempt);
+                await _api.EnsureAsync("/api/v1/nodes?fieldManager=kubelet", LiveObjects.Node(_number, _peers.Port), attempt);
                 _uid = (string)(await _api.GetObjectAsync($"/api/v1/nodes/{_name}", attempt))["metadata"]!["uid"]!;
                 await _api.EnsureAsync(Leases, LiveObjects.Lease(_name, _uid, version: ""), attempt);
             },
             cancel
         );
 
-    public Task RunAsync(CancellationToken cancel) =>
-        Supervisor.RunAsync(
-            [
-                stop => EveryAsync(RenewInterval, RenewLeaseAsync, stop),
-                stop => EveryAsync(StatusInterval, ReportStatusAsync, stop),
-                stop => _planes.AreOurs ? EveryAsync(VersionInterval, token => ReadAsync("/version", token), stop) : Task.CompletedTask,
-                stop =>
-                    _planes.AreOurs
-                        ? EveryAsync(ReadInterval, token => ReadAsync($"/api/v1/nodes/{_name}", token), stop)
-                        : Task.CompletedTask,
-                StartPodsAsync,
-                stop => _local?.RunAsync(stop) ?? Task.CompletedTask,
-                .. _reflectors.Select(watch => (Func<CancellationToken, Task>)watch.RunAsync),
-            ],
-            cancel
-        );
+    public Task RunAsync(CancellationToken cancel)
+    {
+        List<Func<CancellationToken, Task>> loops =
+        [
+            stop => EveryAsync(RenewInterval, RenewLeaseAsync, stop),
+            stop => EveryAsync(StatusInterval, ReportStatusAsync, stop),
+            StartPodsAsync,
+            _peers.RunAsync,
+        ];
+        foreach (var watch in _reflectors)
+            loops.Add(watch.RunAsync);
+        if (_local is not null)
+        {
+            loops.Add(_local.RunAsync);
+            loops.Add(FollowRevocationsAsync);
+            loops.Add(stop => ReadEveryAsync(VersionInterval, "/version", stop));
+            loops.Add(stop => ReadEveryAsync(ReadInterval, $"/api/v1/nodes/{_name}", stop));
+            loops.Add(stop => ReadEveryAsync(RefreshInterval, $"{ConfigMaps}/kube-root-ca.crt", stop));
+        }
+        return Supervisor.RunAsync(loops, cancel);
+    }
 
     public void Dispose()
     {
         _api.Dispose();
         _proxy.Dispose();
-        _balancer.Dispose();
+        _peers.Dispose();
         _local?.Dispose();
     }
 
@@ -126,6 +140,7 @@ internal sealed class LiveNode : IDisposable
             .. Watches(
                 _api,
                 "/api/v1/services?fieldSelector=spec.clusterIP!%3DNone",
+                $"{ConfigMaps}?fieldSelector=metadata.name%3Dkube-root-ca.crt",
                 "/apis/storage.k8s.io/v1/csidrivers?",
                 "/apis/node.k8s.io/v1/runtimeclasses?"
             ),
@@ -154,7 +169,6 @@ internal sealed class LiveNode : IDisposable
                 $"{Networking}/networkpolicies?",
                 "/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.name%3Dkubeadm-config"
             ),
-            .. Watches(_balancer, "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?fieldSelector=metadata.name%3Dkubernetes"),
         ];
 
     private IEnumerable<Reflector> Watches(ApiConnection api, params string[] paths) =>
@@ -203,8 +217,26 @@ internal sealed class LiveNode : IDisposable
         }
     }
 
-    private Task ReadAsync(string path, CancellationToken stop) =>
-        Retry.UntilDoneAsync(attempt => _api.GetAsync(path, attempt).AsTask(), stop);
+    private Task ReadEveryAsync(TimeSpan interval, string path, CancellationToken stop) =>
+        EveryAsync(interval, cancel => Retry.UntilDoneAsync(attempt => _api.ExistsAsync(path, attempt), cancel), stop);
+
+    private async Task FollowRevocationsAsync(CancellationToken stop)
+    {
+        for (var failures = 1; ; failures++)
+        {
+            try
+            {
+                await using var lines = await _api.OpenAsync($"{RevocationApi.Revocations}?{RevocationApi.Follow}=none", stop);
+                failures = 1;
+                await lines.CopyToAsync(Stream.Null, bufferSize: 256, stop);
+            }
+            catch (Exception failure) when (Retry.IsTransient(failure))
+            {
+                // It follows them again, at the next server.
+            }
+            await Task.Delay(Reflector.Ours.After(failures, Random.Shared), stop);
+        }
+    }
 
     private Task ReportStatusAsync(CancellationToken stop) => PatchStatusAsync($"/api/v1/nodes/{_name}", LiveObjects.NodeStatus(), stop);
 
@@ -233,6 +265,7 @@ internal sealed class LiveNode : IDisposable
 
     private void OnPod(ReadOnlySpan<byte> pod)
     {
+        _peers.AddPod(WireObject.Uid(pod));
         if (WireObject.PodPhase(pod) == "Pending")
             _pendingPods.Writer.TryWrite(WireObject.Name(pod));
         else if (pod.IndexOf("\n\u0005Ready\u0012\u0005False"u8) >= 0)
@@ -243,5 +276,6 @@ internal sealed class LiveNode : IDisposable
     {
         IsSchedulable = node.IndexOf("f:podCIDR"u8) >= 0 && node.IndexOf("node.kubernetes.io/not-ready"u8) < 0;
         WasTakenForLost |= node.IndexOf("NodeStatusUnknown"u8) >= 0;
+        WasSpared |= node.IndexOf("NodeNotHeard"u8) >= 0;
     }
 }

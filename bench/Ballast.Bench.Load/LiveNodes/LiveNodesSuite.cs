@@ -5,6 +5,7 @@ using Ballast.Bench.Load.Reporting;
 using Ballast.Bench.Load.Servers;
 using Ballast.Bench.Load.Suites;
 using Ballast.Bench.Load.Workloads;
+using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Bench.Load.LiveNodes;
@@ -14,8 +15,8 @@ internal sealed class LiveNodesSuite : SerialSuite
 {
     private const double EvenShare = 0.8;
 
-    // As in the load balancer. It is read once, before this process's first request.
-    public LiveNodesSuite() => AppContext.SetSwitch("System.Net.SocketsHttpHandler.Http2FlowControl.DisableDynamicWindowSizing", true);
+    // As in the components of a node.
+    public LiveNodesSuite() => HttpTransport.DisableWindowSizing();
 
     public override string Title => "live nodes";
 
@@ -176,6 +177,7 @@ internal sealed class LiveNodesSuite : SerialSuite
                 Details =
                 {
                     ["taken for lost so far, nodes"] = fleet.Nodes.Count(node => node.WasTakenForLost),
+                    ["unheard and spared so far, nodes"] = fleet.Nodes.Count(node => node.WasSpared),
                     ["have ejected a server that outlived the death so far, nodes"] = fleet.Nodes.Count(node => node.HasEjectedSurvivor),
                     ["marked not ready so far, pods"] = fleet.Nodes.Sum(node => node.PodsMarkedNotReady),
                     ["the nodes' own garbage collection, s"] = (GC.GetTotalPauseDuration() - paused).TotalSeconds,

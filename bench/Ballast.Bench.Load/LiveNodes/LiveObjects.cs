@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Ballast.ApiMachinery.Protobuf;
 using Ballast.Bench.Load.Objects;
+using Ballast.Client.Nodes;
 
 namespace Ballast.Bench.Load.LiveNodes;
 
@@ -14,8 +15,13 @@ internal static class LiveObjects
     /// <summary>What our kube-proxy watches beyond upstream's.</summary>
     public const string OurProxyRole = """
         {"metadata": {"name": "bench:proxy"},
-         "rules": [{"apiGroups": ["", "networking.k8s.io"], "resources": ["configmaps", "networkpolicies"], "verbs": ["list", "watch"]}]}
+         "rules": [{"apiGroups": ["", "networking.k8s.io"], "resources": ["configmaps", "networkpolicies"],
+           "verbs": ["get", "list", "watch"]}]}
         """;
+
+    /// <summary>With it our controller manager looks for dead nodes, as it does in a new cluster.</summary>
+    public const string ClusterConfiguration =
+        $$"""{"metadata": {"name": "kubeadm-config"}, "data": {"{{DeadNodeSetting.Key}}": "true"} }""";
 
     // Each such pod changes an EndpointSlice, which goes to every node.
     private const int PodsPerEndpoint = 100;
@@ -33,13 +39,15 @@ internal static class LiveObjects
 
     public static ReadOnlyMemory<byte> Encode(string json) => ProtobufObject.Encode(Encoding.UTF8.GetBytes(json))!.Value;
 
-    /// <summary>It has no address, so that no controller tries to reach it.</summary>
-    public static string Node(int number)
+    public static string Node(int number, int kubeletPort)
     {
         var (name, zone) = (NodeName(number), number % 3);
         return $$"""
-            {"metadata": {"name": "{{name}}", "labels": {"kubernetes.io/hostname": "{{name}}", "topology.kubernetes.io/zone": "zone-{{zone}}"} },
-             "status": {"capacity": {{Room}}, "allocatable": {{Room}}, "conditions": [{{Conditions()}}], "images": [{{Images}}]} }
+            {"metadata": {"name": "{{name}}",
+               "labels": {"kubernetes.io/hostname": "{{name}}", "topology.kubernetes.io/zone": "zone-{{zone}}"} },
+             "status": {"capacity": {{Room}}, "allocatable": {{Room}}, "conditions": [{{Conditions()}}], "images": [{{Images}}],
+               "addresses": [{"type": "InternalIP", "address": "127.0.0.1"}],
+               "daemonEndpoints": {"kubeletEndpoint": {"Port": {{kubeletPort}} } } } }
             """;
     }
 

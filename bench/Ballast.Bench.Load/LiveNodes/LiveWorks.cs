@@ -14,7 +14,7 @@ internal static class LiveWorks
     public static Work Cpu { get; } =
         Row("cpu", "API servers, controller managers and schedulers", "%") with
         {
-            GoalRatio = 0.5,
+            GoalRatio = 0.33,
             GrowsBy = 10,
         };
 
@@ -28,7 +28,7 @@ internal static class LiveWorks
 
     public static Slos<Work> AfterDeath { get; } = Latencies("-death", ", after a control plane died");
 
-    public static Work Back { get; } = Row("back", "all nodes are back after that death", "s", 30);
+    public static Work Back { get; } = Row("back", "all nodes are back after that death", "s");
 
     public static Work Balance { get; } = Row("balance", "connections are even after its return", "s", 300);
 

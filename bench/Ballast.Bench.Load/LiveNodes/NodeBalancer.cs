@@ -1,7 +1,9 @@
+using System.Net;
 using System.Net.Sockets;
 using Ballast.LoadBalancer;
 using Ballast.LoadBalancer.Backends;
 using Ballast.LoadBalancer.Balancing;
+using Ballast.LoadBalancer.Endpoints;
 using Ballast.LoadBalancer.Health;
 using Ballast.LoadBalancer.Proxy;
 using Ballast.LoadBalancer.Status;
@@ -10,8 +12,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Ballast.Bench.Load.LiveNodes;
 
 /// <summary>
-/// The real health checks of a node's load balancer, and its choice of a server. It relays nothing, because a real one does that on its
-/// own machine.
+/// The real health checks of a node's load balancer, its watch of the servers' list, and its choice of a server. It relays nothing, because
+/// a real one does that on its own machine.
 /// </summary>
 internal sealed class NodeBalancer : IDisposable
 {
@@ -19,18 +21,27 @@ internal sealed class NodeBalancer : IDisposable
     private readonly ReadyzProbe _probe;
     private readonly HealthMonitor _health;
     private readonly BackendConnector _connector;
+    private readonly EndpointsFollower _follower;
     private int _dials;
 
     /// <param name="ejected">Hears the address of each server that is ejected.</param>
     public NodeBalancer(string kubeconfig, IReadOnlyList<BackendAddress> servers, Action<BackendAddress> ejected)
     {
         var time = new OwnMachine();
-        (_pool, _probe) = (new(time), new(new ClusterTrust("", kubeconfig, time), time));
+        var trust = new ClusterTrust("", kubeconfig, time);
+        _pool = new(time);
+        _probe = new(trust, time);
         _pool.Start(servers, []);
         var metrics = new LoadBalancerMetrics(Prometheus.Metrics.NewCustomRegistry(), _pool);
         var options = new HealthMonitorOptions(Interval: TimeSpan.FromSeconds(2), DrainTimeout: TimeSpan.FromSeconds(15));
         _health = new(_pool, _probe, options, metrics, time, NullLogger<HealthMonitor>.Instance);
         _connector = new(new(_pool, new LeastConnectionsPolicy()), _health, metrics, time);
+        var ownPort = IPEndPoint.Parse($"{servers[0]}");
+        var noFile = new EndpointsState("", NullLogger<EndpointsState>.Instance);
+        _follower = new(trust, _probe.Http, ownPort, _pool, noFile, time, NullLogger<EndpointsFollower>.Instance)
+        {
+            History = new(_pool, time),
+        };
         _health.Changed += () =>
         {
             foreach (var server in _pool.Backends.Where(server => server.IsEjected))
@@ -42,7 +53,7 @@ internal sealed class NodeBalancer : IDisposable
 
     public int HealthConnections => _pool.Backends.Count(server => _probe.TcpInfoOf(server.Address) is not null);
 
-    public Task RunAsync(CancellationToken stop) => _health.RunAsync(stop);
+    public Task RunAsync(CancellationToken stop) => Task.WhenAll(_health.RunAsync(stop), _follower.RunAsync(stop));
 
     /// <param name="connected">Hears the number of the server.</param>
     public async ValueTask<Stream> DialAsync(Action<int>? connected, CancellationToken cancel)
@@ -55,7 +66,11 @@ internal sealed class NodeBalancer : IDisposable
         return new CountedStream(connection, _health.Clients);
     }
 
-    public void Dispose() => _probe.Dispose();
+    public void Dispose()
+    {
+        _follower.Dispose();
+        _probe.Dispose();
+    }
 
     private sealed class CountedStream(BackendConnection connection, ReconnectingClients clients) : NetworkStream(connection.Socket)
     {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Diagnostics;
 using System.IO.Pipelines;
+using System.Security.Cryptography;
 using System.Text;
 using Ballast.ApiMachinery.Protobuf;
 using Ballast.Bench.Load.Api;
@@ -61,7 +62,8 @@ internal sealed class Reflector(ApiConnection api, string path, Backoff delays, 
 
     private async Task WatchAsync(CancellationToken stop)
     {
-        var watch = $"{path}&watch=true&allowWatchBookmarks=true&resourceVersion={_version}";
+        var seconds = RandomNumberGenerator.GetInt32(300, 600);
+        var watch = $"{path}&watch=true&allowWatchBookmarks=true&timeoutSeconds={seconds}&resourceVersion={_version}";
         await using var events = await api.OpenAsync(watch, MediaType, stop);
         (OpenedAt, IsWatching, _failures) = (Stopwatch.GetTimestamp(), true, 0);
         await (onObject is null ? ReadLinesAsync(events, stop) : ReadFramesAsync(events, stop));

@@ -10,6 +10,8 @@ internal static class WireObject
 
     public static string Name(ReadOnlySpan<byte> message) => WireReader.TextAt(Metadata(message), 1);
 
+    public static string Uid(ReadOnlySpan<byte> message) => WireReader.TextAt(Metadata(message), 5);
+
     public static string Version(ReadOnlySpan<byte> message) => WireReader.TextAt(Metadata(message), 6);
 
     public static string PodPhase(ReadOnlySpan<byte> pod) => WireReader.TextAt(WireReader.BytesAt(pod, 3), 1);

@@ -1,6 +1,7 @@
 using System.Net;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Manifests;
+using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.VirtualAddresses;
 
 namespace Ballast.Admin.LoadBalancers;
@@ -17,14 +18,14 @@ public sealed class HostBalancer(Host host)
     /// <summary>The daemon that holds the load balancers' shared address.</summary>
     public const string VirtualAddressHolder = "virtual-address";
 
-    /// <summary>The listening port, on the host's own address.</summary>
-    public const int Port = 6444;
+    /// <inheritdoc cref="NodeLocalBalancer.Port"/>
+    public const int Port = NodeLocalBalancer.Port;
 
     /// <summary>Where it reports on its backends, plain HTTP on <see cref="Host.Loopback"/>.</summary>
     public const int StatusPort = 8404;
 
-    /// <summary>The TLS server name that clients verify. Every API server's certificate is valid for it.</summary>
-    public const string ServerName = "kubernetes";
+    /// <inheritdoc cref="NodeLocalBalancer.ServerName"/>
+    public const string ServerName = NodeLocalBalancer.ServerName;
 
     /// <summary>On a control plane, the virtual addresses that it competes for, each with its endpoint.</summary>
     public IReadOnlyList<(string Address, string Endpoint)> Fronts { get; init; } = [];

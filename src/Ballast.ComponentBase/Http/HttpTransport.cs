@@ -29,6 +29,13 @@ public sealed record HttpTransport
     /// <summary>Null for no pings. With <see cref="Connect"/>, the socket's options are that function's.</summary>
     public KeepAlive? KeepAlive { get; init; }
 
+    /// <summary>
+    /// .NET follows an answer with a ping, to size HTTP/2's window by the round trip. That doubles the messages of a client that gets only
+    /// small answers, seconds apart. This holds for the whole process, and must be called before its first request.
+    /// </summary>
+    public static void DisableWindowSizing() =>
+        AppContext.SetSwitch("System.Net.SocketsHttpHandler.Http2FlowControl.DisableDynamicWindowSizing", true);
+
     public HttpClient CreateClient(TimeSpan timeout) => new(CreateHandler()) { Timeout = timeout };
 
     public SocketsHttpHandler CreateHandler() =>

@@ -44,6 +44,8 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
     /// <summary>How long a change of a ConfigMap or a Secret may take to be seen; upstream's period.</summary>
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan ShortestRefreshInterval = TimeSpan.FromSeconds(10);
+
     /// <summary>As upstream. A rejected pod never starts, and a volume that is being detached may soon make room.</summary>
     private static readonly TimeSpan AttachPatience = TimeSpan.FromMinutes(2);
 
@@ -57,6 +59,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
     private readonly ConcurrentDictionary<string, MountedVolume> _mounted = [];
     private ImagePuller? _puller;
     private (long At, string? Pod) _refreshed;
+    private long _readAt;
     private long? _atAttachLimitSince;
 
     /// <summary>The volumes that are ready, by name. Safe to read from any thread.</summary>
@@ -124,12 +127,25 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
         var changing = (pod.Spec.Volumes ?? []).Where(v => _mounted.GetValueOrDefault(v.Name) is { NeedsRefresh: true }).ToList();
         if (changing.Count == 0)
             return null;
-        var (version, age) = (VersionOf(pod), environment.Time.GetElapsedTime(_refreshed.At));
-        if (version == _refreshed.Pod && age < RefreshInterval)
-            return RefreshInterval - age;
+        var version = VersionOf(pod);
+        var hasPodChanged = version != _refreshed.Pod;
+        if (!hasPodChanged && UntilRegularRefresh() is { Ticks: > 0 } wait)
+            return wait;
+        _content.Sharing = hasPodChanged ? null : (environment.SharedReads, _readAt);
         await PrepareAllAsync(pod, changing, cancel);
         _refreshed = (environment.Time.GetTimestamp(), version);
-        return RefreshInterval;
+        return UntilRegularRefresh();
+    }
+
+    /// <summary>
+    /// All pods of a node refresh at the full minutes of its monotonic clock, so that they can share their reads. A pod whose volumes were
+    /// set up at 4:20 refreshes at 5:00. If that was at 4:55, it waits until 6:00.
+    /// </summary>
+    private TimeSpan UntilRegularRefresh()
+    {
+        var earliest = environment.Time.GetElapsedTime(0, _refreshed.At) + ShortestRefreshInterval;
+        var due = RefreshInterval * Math.Ceiling(earliest / RefreshInterval);
+        return due - environment.Time.GetElapsedTime(0);
     }
 
     /// <param name="variables">The container's, for <c>subPathExpr</c>.</param>
@@ -259,6 +275,9 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
         finally
         {
             _content.ForgetObjects();
+            _content.Sharing = null;
+            if (volumes.Count > 0)
+                _readAt = environment.Time.GetTimestamp();
         }
     }
 

@@ -34,6 +34,9 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
     /// <summary>Null if the pod can have no certificates.</summary>
     public Func<PodCertificate>? NewCertificate { get; init; }
 
+    /// <summary>Set for a regular refresh: reads that other pods have begun after that timestamp will do. Null to read anew.</summary>
+    public (SharedReads Reads, long After)? Sharing { get; set; }
+
     /// <exception cref="RuntimeException">An object or a key that is not optional does not exist, or the files are too large.</exception>
     public async Task<IReadOnlyDictionary<string, VolumeFile>> ReadAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
     {
@@ -84,7 +87,7 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
         async Task AddAsync(string name, IList<V1KeyToPath>? items, bool? optional, int? mode)
         {
             if (!_maps.TryGetValue(name, out var data))
-                _maps[name] = data = await objects.FindConfigMapAsync(pod.Metadata.NamespaceProperty, name, cancel) is { } found
+                _maps[name] = data = await FindAsync(objects.FindConfigMapAsync, pod.Namespace(), name, cancel) is { } found
                     ? (found.Data ?? new Dictionary<string, string>())
                         .Select(d => KeyValuePair.Create(d.Key, Encoding.UTF8.GetBytes(d.Value)))
                         .Concat(found.BinaryData ?? NoKeys)
@@ -98,7 +101,7 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
         async Task AddSecretAsync(string name, IList<V1KeyToPath>? items, bool? optional, int? mode)
         {
             if (!_secrets.TryGetValue(name, out var found))
-                _secrets[name] = found = await objects.FindSecretAsync(pod.Metadata.NamespaceProperty, name, cancel);
+                _secrets[name] = found = await FindAsync(objects.FindSecretAsync, pod.Namespace(), name, cancel);
             if (found is null && optional != true)
                 throw new RuntimeException($"secret \"{name}\" not found");
             AddKeys(found?.Data ?? NoKeys, items, optional, mode, "references non-existent secret key");
@@ -152,6 +155,13 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
     {
         _maps.Clear();
         _secrets.Clear();
+    }
+
+    private Task<T> FindAsync<T>(Func<string, string, CancellationToken, Task<T>> find, string ns, string name, CancellationToken cancel)
+    {
+        if (Sharing is not var (reads, after))
+            return find(ns, name, cancel);
+        return reads.ReadAsync($"{ns}/{name}", after, () => find(ns, name, CancellationToken.None), cancel);
     }
 
     /// <summary><c>./a//b</c> is <c>a/b</c>.</summary>

@@ -3,34 +3,42 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text.Json;
+using Ballast.ComponentBase.Http;
 using Ballast.LoadBalancer.Backends;
+using Ballast.LoadBalancer.Balancing;
 using Ballast.LoadBalancer.Health;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer.Endpoints;
 
 /// <summary>
-/// Follows the EndpointSlice <c>kubernetes</c> in the namespace <c>default</c>, where every API server keeps its own address. It is a
-/// client of the balancer itself, so that its requests are moved off a dead server like anyone's.
+/// Follows the EndpointSlice <c>kubernetes</c> in the namespace <c>default</c>, where every API server keeps its own address. It uses the
+/// connection of a server's health checks, and leaves that server like any client when it is ejected.
 /// </summary>
 internal sealed class EndpointsFollower : IDisposable
 {
-    // Every API server's certificate is good for this name, wherever the balancer itself listens.
-    private const string Slices =
-        "https://kubernetes/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?fieldSelector=metadata.name%3Dkubernetes";
+    private const string Slices = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?fieldSelector=metadata.name%3Dkubernetes";
+
+    private static readonly TimeSpan UntilChecked = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AfterRefusal = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly HttpClient _http;
+    private readonly ClusterTrust _trust;
+    private readonly HttpClient _direct;
+    private readonly HttpClient _throughBalancer;
+    private readonly BackendSelector _selector;
     private readonly BackendPool _pool;
     private readonly EndpointsState _state;
     private readonly TimeProvider _time;
     private readonly ILogger<EndpointsFollower> _log;
 
+    /// <param name="direct">The client of the health checks.</param>
+    /// <param name="balancer">Where this balancer listens.</param>
     public EndpointsFollower(
         ClusterTrust trust,
+        HttpClient direct,
         IPEndPoint balancer,
         BackendPool pool,
         EndpointsState state,
@@ -38,7 +46,13 @@ internal sealed class EndpointsFollower : IDisposable
         ILogger<EndpointsFollower> log
     )
     {
-        (_pool, _state, _time, _log) = (pool, state, time, log);
+        _trust = trust;
+        _direct = direct;
+        _selector = new(pool, new LeastConnectionsPolicy());
+        _pool = pool;
+        _state = state;
+        _time = time;
+        _log = log;
         var handler = trust.CreateHandler(ConnectionLifetime, async (_, cancel) =>
         {
             var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -53,10 +67,7 @@ internal sealed class EndpointsFollower : IDisposable
                 throw;
             }
         });
-        _http = new(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        _http.DefaultRequestHeaders.UserAgent.ParseAdd("ballast-load-balancer");
-        if (trust.Token is { } token)
-            _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        _throughBalancer = new(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
     public required HistoryGuard History { get; init; }
@@ -68,8 +79,7 @@ internal sealed class EndpointsFollower : IDisposable
             var pause = Pause;
             try
             {
-                var resourceVersion = await ListAsync(cancel);
-                await WatchAsync(resourceVersion, cancel);
+                pause = await FollowAsync(cancel);
             }
             catch (OperationCanceledException) when (cancel.IsCancellationRequested)
             {
@@ -105,12 +115,53 @@ internal sealed class EndpointsFollower : IDisposable
         }
     }
 
-    private async Task<string> ListAsync(CancellationToken cancel)
+    /// <returns>How long to wait before the next call.</returns>
+    private async Task<TimeSpan> FollowAsync(CancellationToken cancel)
+    {
+        var server = _selector.Next(tried: new HashSet<Backend>());
+        if (server is { Health.State: BackendState.Unknown })
+            return UntilChecked;
+        if (server is { Health.State: not BackendState.Down })
+            await FollowAtAsync(server, cancel);
+        else if (!_pool.Backends.Any(known => known.WasReady))
+        {
+            // The backends of the flag may have names that are in no certificate. Then their checks fail, but this name is accepted.
+            await ListAsync(_throughBalancer, NodeLocalBalancer.ServerName, cancel);
+        }
+        return Pause;
+    }
+
+    private async Task FollowAtAsync(Backend server, CancellationToken cancel)
+    {
+        using var untilEjected = CancellationTokenSource.CreateLinkedTokenSource(cancel, server.Evicted);
+        // A server without a client would not be ejected, once it is off the list.
+        server.Enter();
+        try
+        {
+            var resourceVersion = await ListAsync(_direct, $"{server}", untilEjected.Token);
+            await WatchAsync($"{server}", resourceVersion, untilEjected.Token);
+        }
+        finally
+        {
+            server.Leave();
+        }
+    }
+
+    private async Task<HttpResponseMessage> GetAsync(HttpClient http, string url, HttpCompletionOption until, CancellationToken cancel)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, url) { Version = http.DefaultRequestVersion };
+        request.Headers.UserAgent.ParseAdd("ballast-load-balancer");
+        if (_trust.Token is { } token)
+            request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        return await http.SendAsync(request, until, cancel);
+    }
+
+    private async Task<string> ListAsync(HttpClient http, string server, CancellationToken cancel)
     {
         using var deadline = new CancellationTokenSource(ListTimeout, _time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, deadline.Token);
         var askedAt = _time.GetTimestamp();
-        using var response = await _http.GetAsync(new Uri(Slices), both.Token);
+        using var response = await GetAsync(http, $"https://{server}{Slices}", HttpCompletionOption.ResponseContentRead, both.Token);
         _ = response.EnsureSuccessStatusCode();
         using var list = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(both.Token));
         var version = list.RootElement.GetProperty("metadata").GetProperty("resourceVersion").GetString() ?? "";
@@ -121,11 +172,11 @@ internal sealed class EndpointsFollower : IDisposable
         return version;
     }
 
-    private async Task WatchAsync(string resourceVersion, CancellationToken cancel)
+    private async Task WatchAsync(string server, string resourceVersion, CancellationToken cancel)
     {
         // Ends every few minutes by itself; a server that dies meanwhile resets the connection.
-        var uri = new Uri($"{Slices}&watch=true&timeoutSeconds=300&resourceVersion={Uri.EscapeDataString(resourceVersion)}");
-        using var response = await _http.GetAsync(uri, HttpCompletionOption.ResponseHeadersRead, cancel);
+        var url = $"https://{server}{Slices}&watch=true&timeoutSeconds=300&resourceVersion={Uri.EscapeDataString(resourceVersion)}";
+        using var response = await GetAsync(_direct, url, HttpCompletionOption.ResponseHeadersRead, cancel);
         _ = response.EnsureSuccessStatusCode();
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancel));
         while (await reader.ReadLineAsync(cancel) is { Length: > 0 } line)
@@ -191,5 +242,5 @@ internal sealed class EndpointsFollower : IDisposable
         || !conditions.TryGetProperty("ready", out var ready)
         || ready.ValueKind != JsonValueKind.False;
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose() => _throughBalancer.Dispose();
 }

@@ -78,6 +78,7 @@ internal sealed class HealthMonitor(
             var verdict = new HealthPolicy(snapshot, options, _executor.Patience, _executor.ExpectsPauses)
             {
                 DefersChecks = defersChecks,
+                AreClientsMoving = _executor.AreClientsMoving,
             }.Judge(seen);
             hasChanged |= _executor.Execute(verdict, observer, seen);
             // While an answer or a heartbeat is late, time alone can change a verdict.

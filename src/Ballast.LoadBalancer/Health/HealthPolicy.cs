@@ -51,6 +51,9 @@ internal sealed class HealthPolicy(IReadOnlyList<Observation> servers, HealthMon
     /// <summary>See <see cref="ReconnectingClients"/>.</summary>
     public bool DefersChecks { get; init; }
 
+    /// <summary>A server was just lost. The others are busy with its clients, and checks from every node would slow that down.</summary>
+    public bool AreClientsMoving { get; init; }
+
     public static bool AreAllRestarting(IReadOnlyList<Observation> servers) =>
         servers.Any(server => server.IsRestarting) && servers.All(server => server.IsRestarting || !server.IsListed);
 
@@ -131,11 +134,14 @@ internal sealed class HealthPolicy(IReadOnlyList<Observation> servers, HealthMon
     }
 
     /// <summary>Heartbeats travel one way, so they only prolong what a check has found.</summary>
-    private TimeSpan? SparedFor(Observation server) =>
-        server.Heartbeat is not var (age, isPrompt) || !server.Last.HasPassed ? null
-        : AreAllOverloaded(server) ? 3 * options.Interval - age
-        : isPrompt ? options.Interval - age
-        : null;
+    private TimeSpan? SparedFor(Observation server)
+    {
+        if (server.Heartbeat is not var (age, isPrompt) || !server.Last.HasPassed)
+            return null;
+        if (AreClientsMoving || AreAllOverloaded(server))
+            return 3 * options.Interval - age;
+        return isPrompt ? options.Interval - age : null;
+    }
 
     /// <summary>A suspect's own answer must be as new as that of its reference.</summary>
     private bool IsCompared(Observation server) =>

@@ -37,6 +37,9 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
 
     public HistoryGuard? History { get; init; }
 
+    /// <summary>For other requests to a server. With HTTP/2 they share the connection of its checks.</summary>
+    public HttpClient Http => _http;
+
     public bool SharesConnection => _http.DefaultRequestVersion == HttpVersion.Version20;
 
     public TcpInfo? TcpInfoOf(BackendAddress address) =>

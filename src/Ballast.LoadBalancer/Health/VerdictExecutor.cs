@@ -14,23 +14,30 @@ internal sealed class VerdictExecutor(
     ILogger log
 )
 {
-    // If servers stall in turn, as under overload, their clients must not be driven from one to the next.
-    private static readonly TimeSpan AfterOutlier = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// When a server is lost, all its clients reconnect to the others, which are slow for a while. Ejecting one of those would drive the
+    /// clients from server to server. So for this long, a server may be unresponsive for four times as long as usual.
+    /// </summary>
+    private static readonly TimeSpan WhileClientsMove = TimeSpan.FromSeconds(10);
 
     // A pause of the garbage collector is shorter.
     private readonly AdaptiveTimeout _patience = new(TimeSpan.FromSeconds(1.5), time);
     private readonly Dictionary<Backend, (long At, bool MayBeWrong)> _ejections = [];
-    private long? _outlierAt;
+    private readonly HashSet<Backend> _readySincePortOpened = [];
+    private long? _serverLostAt;
 
-    public TimeSpan Patience => _patience.Current * (_outlierAt is { } at && time.GetElapsedTime(at) < AfterOutlier ? 4 : 1);
+    public TimeSpan Patience => AreClientsMoving ? 4 * _patience.Current : _patience.Current;
 
     public bool ExpectsPauses => _patience.Times > 1;
+
+    public bool AreClientsMoving => _serverLostAt is { } lostAt && time.GetElapsedTime(lostAt) < WhileClientsMove;
 
     /// <returns>Whether the server has another state, or was ejected.</returns>
     public bool Execute(Verdict verdict, ServerObserver observer, Observation seen)
     {
         var backend = observer.Backend;
         var hasChanged = SetState(backend, verdict);
+        NoteClosedPort(backend, verdict, seen);
         metrics.Checked(backend, observer.TakeResults());
         // Its connections take a moment to close.
         var ejects = verdict.Ejection != Ejection.None && !WasEjectedWithin(options.Interval, backend);
@@ -44,9 +51,19 @@ internal sealed class VerdictExecutor(
         if (!backend.Listed && !seen.MayHaveClients && !(backend.IsEjected && WasEjectedWithin(options.DrainTimeout, backend)))
         {
             _ejections.Remove(backend);
+            _readySincePortOpened.Remove(backend);
             pool.Forget(backend);
         }
         return hasChanged || ejects;
+    }
+
+    /// <summary>A server that crashes before it is ready had no clients, however often it does that.</summary>
+    private void NoteClosedPort(Backend backend, Verdict verdict, Observation seen)
+    {
+        if (verdict.State == BackendState.Ready)
+            _readySincePortOpened.Add(backend);
+        else if (seen.IsRestarting && _readySincePortOpened.Remove(backend))
+            _serverLostAt = time.GetTimestamp();
     }
 
     private bool WasEjectedWithin(TimeSpan span, Backend backend) =>
@@ -81,9 +98,11 @@ internal sealed class VerdictExecutor(
             log.LogInformation("Ejecting {Backend}: {Reason}", backend, reason);
         // A server that only finishes starting or restarts does not prove the verdict wrong.
         _ejections[backend] = (time.GetTimestamp(), backend is { Listed: true, WasReady: true } && !seen.Last.IsShuttingDown);
-        _outlierAt = verdict.Ejection == Ejection.Outlier ? time.GetTimestamp() : _outlierAt;
         if (verdict.Ejection != Ejection.Drained)
+        {
+            _serverLostAt = time.GetTimestamp();
             observer.NoteFailure(reason);
+        }
         backend.Evict();
         if (backend.IsEjected && verdict.Ejection != Ejection.HostIsGone && seen.Ping is not null)
             observer.ReportEjection();

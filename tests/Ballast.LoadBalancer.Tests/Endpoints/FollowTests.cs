@@ -19,10 +19,7 @@ public class FollowTests
         {
             var a = cluster.AddServer("a");
             // All servers of a test share one address, so each has a slice of one port here; the rule under test is the same.
-            a.Api = path =>
-                path.Contains("watch=true", StringComparison.Ordinal)
-                    ? null
-                    : $$"""{"metadata":{"resourceVersion":"7"},"items":[{{Slice(a.Port)}}]}""";
+            a.Api = path => IsWatch(path) ? null : $$"""{"metadata":{"resourceVersion":"7"},"items":[{{Slice(a.Port)}}]}""";
             cluster.Start(o => o with { Kubeconfig = kubeconfig, StateFile = stateFile });
             await BalancerFixture.EventuallyAsync(() => !a.Watchers.IsEmpty, "a watch");
 
@@ -45,6 +42,35 @@ public class FollowTests
         await using var restarted = new BalancerFixture(authority);
         restarted.Start(o => o with { Backends = [], StateFile = stateFile });
         Assert.Equal("b", await restarted.AskNameAsync());
+    }
+
+    [Fact]
+    public async Task The_watch_leaves_a_server_that_hangs()
+    {
+        await using var cluster = new BalancerFixture();
+        FakeApiServer[] servers = [cluster.AddServer("a"), cluster.AddServer("b")];
+        foreach (var server in servers)
+            server.Api = path => IsWatch(path) ? null : """{"metadata":{"resourceVersion":"7"},"items":[]}""";
+        cluster.Start(o => o with { Kubeconfig = cluster.Authority.WriteKubeconfig() });
+        await BalancerFixture.EventuallyAsync(() => servers.Any(server => !server.Watchers.IsEmpty), "a watch");
+        var other = servers.Single(server => server.Watchers.IsEmpty);
+
+        servers.Single(server => server != other).Hang();
+
+        await BalancerFixture.EventuallyAsync(() => !other.Watchers.IsEmpty, "a watch at the other server");
+    }
+
+    [Fact]
+    public async Task The_servers_are_learned_from_a_backend_whose_name_is_in_no_certificate()
+    {
+        await using var cluster = new BalancerFixture();
+        var a = cluster.AddServer("a");
+        a.Api = path => IsWatch(path) ? null : $$"""{"metadata":{"resourceVersion":"7"},"items":[{{Slice(a.Port)}}]}""";
+
+        cluster.Start(o => o with { Backends = [new("localhost", a.Port)], Kubeconfig = cluster.Authority.WriteKubeconfig() });
+
+        await cluster.BecomesAsync(a, BackendState.Ready);
+        await BalancerFixture.EventuallyAsync(() => !a.Watchers.IsEmpty, "a watch");
     }
 
     [Fact]
@@ -98,6 +124,8 @@ public class FollowTests
         Assert.Empty(new EndpointsState(path, NullLogger<EndpointsState>.Instance).Load());
         File.Delete(path);
     }
+
+    private static bool IsWatch(string path) => path.Contains("watch=true", StringComparison.Ordinal);
 
     private static string Slice(int port) =>
         $$$"""{"endpoints":[{"addresses":["127.0.0.1"],"conditions":{"ready":true}}],"ports":[{"name":"https","port":{{{port}}}}]}""";

@@ -70,6 +70,20 @@ public sealed class HealthPolicyTests
         Assert.Equal(Seconds(seconds), Judge(server, usual).CheckIn);
     }
 
+    [Fact]
+    public void While_clients_move_a_slow_heartbeat_causes_no_check_but_a_waiting_client_does()
+    {
+        var slow = Ready with { Check = new(Seconds(1)), Heartbeat = (Seconds(0.25), IsPrompt: false) };
+        var awaited = slow with { IsCheckRequested = true };
+        var policy = new HealthPolicy([slow, awaited, Dead], new(Seconds(1), Seconds(15)), patience: Seconds(6), expectsPauses: false)
+        {
+            AreClientsMoving = true,
+        };
+
+        Assert.Equal(Seconds(2.75), policy.Judge(slow).CheckIn);
+        Assert.True(policy.Judge(awaited).CheckIn <= TimeSpan.Zero);
+    }
+
     [Theory]
     [InlineData(0, 1)]
     [InlineData(1, 0.1)]

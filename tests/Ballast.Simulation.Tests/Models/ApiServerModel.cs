@@ -29,7 +29,7 @@ internal sealed class ApiServerModel(Process process, ObjectStore store, IStorag
 
     public IStorageModel Storage => storage;
 
-    public ReadyzHeartbeats Heartbeats { get; } = new(async () => await storage.ProbeAsync(CancellationToken.None) is null, process);
+    public HeartbeatSchedule Heartbeats { get; } = new(async () => await storage.ProbeAsync(CancellationToken.None) is null, process);
 
     /// <summary>One that has the store on its own disk, for simulations that are not about etcd.</summary>
     public static void AddAlone(Host host, ObjectStore store) =>

@@ -17,7 +17,7 @@ internal sealed class ApiTransport(Channel channel) : HttpMessageHandler
 
     /// <summary>Past any load balancer.</summary>
     public static Channel StraightTo(Process client, Host server) =>
-        Channel.To(client, server, ApiServerModel.Service, ClientFactory.ConnectTimeout.TotalSeconds, ClientFactory.KeepAlive);
+        Channel.To(client, server, ApiServerModel.Service, ClientFactory.ConnectTimeout.TotalSeconds, ConnectionSettings.Default.KeepAlive);
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage message, CancellationToken cancellationToken)
     {

@@ -97,11 +97,21 @@ internal sealed class BalancerModel : IHealthProbe
         if (ChecksOnlyTcp || GetsNoHeartbeats)
             return;
         var checks = _servers[address.Host].Checks;
-        while (
-            await checks.CallAsync((ApiServerModel server, CancellationToken token) => server.Heartbeats.NextAsync(period, token), cancel)
-                is { } sent
-        )
+        while (await checks.CallAsync<ApiServerModel, byte?>(NextAsync, cancel) is { } sent)
             heartbeat(sent);
+
+        async Task<byte?> NextAsync(ApiServerModel server, CancellationToken token)
+        {
+            var group = server.Heartbeats.Join(period);
+            try
+            {
+                return await server.Heartbeats.NextAsync(group).WaitAsync(token);
+            }
+            finally
+            {
+                server.Heartbeats.Leave(group);
+            }
+        }
     }
 
     public async Task PingAsync(BackendAddress address, CancellationToken cancel) =>
@@ -174,7 +184,8 @@ internal sealed class BalancerModel : IHealthProbe
 
     private Connection Relay(Process client, Backend backend, Process server, CancellationToken evicted)
     {
-        var connection = new Connection(client, _process, server) { KeepAlive = ClientFactory.KeepAlive, Relayed = Relayed };
+        var settings = client.Service == Worker.Service ? ConnectionSettings.BehindNodeLocalBalancer : ConnectionSettings.Default;
+        var connection = new Connection(client, _process, server) { KeepAlive = settings.KeepAlive, Relayed = Relayed };
         backend.Enter();
         connection.Closed += backend.Leave;
         evicted.Register(connection.Close);

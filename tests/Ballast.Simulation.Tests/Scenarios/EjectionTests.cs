@@ -176,6 +176,29 @@ public sealed class EjectionTests : Scenario
         await AssertEjectedAsync(next);
     }
 
+    [Theory]
+    [InlineData(false, 2.5, 6)]
+    [InlineData(true, 2.5, 6)]
+    [InlineData(false, 12.5, 1.5)]
+    [InlineData(true, 12.5, 1.5)]
+    public async Task A_server_gets_more_time_while_it_takes_over_the_clients_of_a_dead_one(bool hasLostPower, double pause, double at)
+    {
+        await StartAsync();
+        if (hasLostPower)
+        {
+            var lostAt = World.Now;
+            Freeze(_third);
+            _third.Tcp = () => Quiet(World.Now - lostAt, roundTrip: 0.001);
+        }
+        else
+            _third.Says = () => throw new HttpRequestException(null, new SocketException((int)SocketError.ConnectionRefused));
+        await PassAsync(pause);
+
+        Freeze(_suspect);
+
+        await AssertEjectedAsync(at);
+    }
+
     [Fact]
     public async Task After_a_wrong_ejection_a_silent_host_may_only_be_paused()
     {

@@ -66,6 +66,20 @@ public sealed class HeartbeatTests : Scenario
     }
 
     [Fact]
+    public async Task A_server_that_hangs_soon_after_another_has_died_is_ejected_within_twelve_seconds()
+    {
+        await StartAsync(areSent: true);
+        for (var secondsLater = 0.0; secondsLater < 12; secondsLater += 0.5)
+        {
+            _servers[1].Find(ApiServerModel.Service)!.End(downtime: 30);
+            await PassAsync(secondsLater);
+            FirstProcess.FrozenUntil = World.Now + 30;
+            await UntilAsync(() => First.IsEjected, 12);
+            await PassAsync(60);
+        }
+    }
+
+    [Fact]
     public async Task They_do_not_make_a_server_ready_to_which_a_connection_has_failed()
     {
         await StartAsync(areSent: true);
