@@ -52,7 +52,7 @@ internal static class HandshakeStorm
     private static async Task ServeAsync(bool hasQueue)
     {
         using var certificate = SelfSignedCertificate.Create("server", IPAddress.Loopback, TimeProvider.System);
-        using var queue = new HandshakeLimiter(Environment.ProcessorCount, TimeProvider.System);
+        using var queue = new HandshakeLimiter(HandshakeLimiter.DefaultPermitLimit, TimeProvider.System);
         var serving = new SecureServing(IPAddress.Loopback, 0, () => certificate)
         {
             RequestClientCertificate = true,

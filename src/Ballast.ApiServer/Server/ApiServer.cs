@@ -73,7 +73,7 @@ public sealed class ApiServer : IAsyncDisposable
     private readonly CustomResourceController _customResources;
     private readonly ServerExtensions _extensions;
     private readonly ServerLifecycle _lifecycle = new();
-    private readonly HandshakeLimiter _handshakes = new(Environment.ProcessorCount, TimeProvider.System);
+    private readonly HandshakeLimiter _handshakes = new(HandshakeLimiter.DefaultPermitLimit, TimeProvider.System);
     private readonly ClientConnections _clients;
     private readonly Isolation _isolation;
     private readonly ConnectionRebalancer _rebalancer;
