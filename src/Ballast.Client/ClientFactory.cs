@@ -62,12 +62,14 @@ public static class ClientFactory
     public static ApiClient FromFlag(string flag, string kubeconfigPath, string userAgent) =>
         NamingFlag(flag, () => Create(kubeconfigPath, userAgent));
 
-    /// <summary>As <see cref="FromFlag"/>, for a component that every node runs. It sends as little as its load balancer allows.</summary>
+    /// <summary>As <see cref="FromFlag"/>, for a component that every node runs.</summary>
+    /// <param name="ifBalanced">Applies if the kubeconfig leads to the node's own load balancer.</param>
     /// <exception cref="UsageException">The file is missing or wrong.</exception>
-    public static ApiClient ForNode(string flag, string kubeconfigPath, string userAgent) => NamingFlag(flag, () =>
+    public static ApiClient ForNode(string flag, string kubeconfigPath, string userAgent, ConnectionSettings ifBalanced) =>
+        NamingFlag(flag, () =>
         {
             var file = new KubeconfigFile(kubeconfigPath);
-            var settings = ConnectionSettings.OfNode(file.Current.Config);
+            var settings = ConnectionSettings.IsNodeLocal(file.Current.Config) ? ifBalanced : ConnectionSettings.Default;
             var transport = Transport(file, withCertificate: true, fence: null, proxy: null, settings: settings);
             return new ApiClient(file.Current.Config, transport, userAgent);
         });

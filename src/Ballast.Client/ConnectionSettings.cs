@@ -15,20 +15,22 @@ public sealed record ConnectionSettings(KeepAlive? KeepAlive, TimeSpan Lifetime)
             Lifetime: TimeSpan.FromMinutes(5)
         );
 
-    /// <summary>
-    /// The node's load balancer finds a failed server and closes its connections, so pings are only for a connection that is lost alone.
-    /// A kubelet sends none, because it renews its Lease every 10 s. The connection stays: the servers rebalance their clients themselves.
-    /// </summary>
-    public static ConnectionSettings BehindNodeLocalBalancer { get; } =
-        new(Default.KeepAlive! with { PingAfter = TimeSpan.FromSeconds(12) }, Lifetime: Timeout.InfiniteTimeSpan);
+    /// <summary>It renews its Lease every 10 s, so it sends no ping while all is well.</summary>
+    public static ConnectionSettings Kubelet { get; } = BehindNodeLocalBalancer(pingAfter: TimeSpan.FromSeconds(12));
 
-    /// <summary>For a component of which every node has one.</summary>
-    public static ConnectionSettings OfNode(KubernetesClientConfiguration config)
-    {
-        var isBalanced =
-            config.TlsServerName == NodeLocalBalancer.ServerName
-            && Uri.TryCreate(config.Host, UriKind.Absolute, out var server)
-            && server.Port == NodeLocalBalancer.Port;
-        return isBalanced ? BehindNodeLocalBalancer : Default;
-    }
+    /// <summary>Only its pings tell it that it is cut off from all servers, and has to give up the addresses of Services.</summary>
+    public static ConnectionSettings KubeProxy { get; } = BehindNodeLocalBalancer(pingAfter: TimeSpan.FromSeconds(5));
+
+    /// <summary>Whether a kubeconfig leads to the load balancer of its own node.</summary>
+    internal static bool IsNodeLocal(KubernetesClientConfiguration config) =>
+        config.TlsServerName == NodeLocalBalancer.ServerName
+        && Uri.TryCreate(config.Host, UriKind.Absolute, out var server)
+        && server.Port == NodeLocalBalancer.Port;
+
+    /// <summary>
+    /// That balancer finds a failed server and closes its connections, so pings can be rare. A connection stays for good, because the
+    /// servers rebalance their clients themselves.
+    /// </summary>
+    private static ConnectionSettings BehindNodeLocalBalancer(TimeSpan pingAfter) =>
+        new(Default.KeepAlive! with { PingAfter = pingAfter }, Lifetime: Timeout.InfiniteTimeSpan);
 }

@@ -53,7 +53,9 @@ public static class KubeletCommand
         HttpTransport.DisableWindowSizing();
         await BootstrapAsync(options, context, cancel);
         await using var runtimes = RuntimeEndpoint.Create(options, context.Time, context.Logs);
-        using var api = options.KubeconfigPath is { } kubeconfig ? ClientFactory.ForNode("kubeconfig", kubeconfig, "kubelet") : null;
+        using var api = options.KubeconfigPath is { } kubeconfig
+            ? ClientFactory.ForNode("kubeconfig", kubeconfig, "kubelet", ConnectionSettings.Kubelet)
+            : null;
         var clone = new CloneVerdict(options, context.Time, logger);
         try
         {

@@ -60,7 +60,7 @@ public static class KubeProxyCommand
                 ?? throw new UsageException(
                     "--kubeconfig is required outside a pod, for example --kubeconfig=/etc/kubernetes/kubelet.conf"
                 );
-        return ClientFactory.ForNode("kubeconfig", kubeconfig, "kube-proxy");
+        return ClientFactory.ForNode("kubeconfig", kubeconfig, "kube-proxy", ConnectionSettings.KubeProxy);
     }
 
     internal static async Task CleanUpAsync(NetworkTools tools, ILogger log, CancellationToken cancel)

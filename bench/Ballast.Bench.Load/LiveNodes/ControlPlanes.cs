@@ -24,10 +24,12 @@ internal sealed class ControlPlanes : IAsyncDisposable
     private readonly bool[] _isReady = new bool[Count];
     private readonly CertificateAuthority _authority;
     private readonly ApiTarget _target;
+    private volatile bool _isLeaderKilled;
 
     public ControlPlanes(Programs programs)
     {
         _hosts = StandaloneServer.Prepare(Count, programs, [], etcdTls: true);
+        Addresses = [.. _hosts.Select(host => new BackendAddress($"{host.Address}", ClusterConfiguration.DefaultPort))];
         AreOurs = programs.Reference is null;
         Status = new(Leader, programs);
         _authority = CertificateAuthority.Load(_hosts[0].Paths.Pki("ca"));
@@ -43,8 +45,7 @@ internal sealed class ControlPlanes : IAsyncDisposable
     public bool AreOurs { get; }
 
     /// <summary>The first is the <see cref="Leader"/>'s.</summary>
-    public IReadOnlyList<BackendAddress> Addresses =>
-        [.. _hosts.Select(host => new BackendAddress($"{host.Address}", ClusterConfiguration.DefaultPort))];
+    public IReadOnlyList<BackendAddress> Addresses { get; }
 
     public StatusRun Status { get; }
 
@@ -73,14 +74,19 @@ internal sealed class ControlPlanes : IAsyncDisposable
         await Status.PrepareAsync(cancel);
     }
 
+    /// <summary>Its whole control plane is down.</summary>
+    public bool IsKilled(BackendAddress server) => _isLeaderKilled && server == Addresses[0];
+
     public Task KillLeaderAsync()
     {
         _isReady[0] = false;
+        _isLeaderKilled = true;
         return Leader.KillAsync();
     }
 
     public async Task ReviveLeaderAsync(CancellationToken cancel)
     {
+        _isLeaderKilled = false;
         await Leader.StartServersAsync(cancel);
         _isReady[0] = true;
         StartClients(Leader);

@@ -50,11 +50,12 @@ internal sealed class LiveNode : IDisposable
     {
         (_number, _name, _timings, _planes) = (number, LiveObjects.NodeName(number), timings, planes);
         _kubeconfig = planes.Admit(HostFiles.NodeUser(_name));
-        var pingAfter = planes.AreOurs ? ConnectionSettings.BehindNodeLocalBalancer.KeepAlive!.PingAfter : TimeSpan.FromSeconds(30);
-        _local = planes.AreOurs ? new(_kubeconfig, planes.Addresses, OnEjection) : null;
-        _api = planes.Connect(_kubeconfig, pingAfter, server => Server = server, _local);
-        _proxy = planes.Connect(_kubeconfig, pingAfter, balancer: _local);
+        _local = planes.AreOurs ? new(_kubeconfig, planes, OnEjection) : null;
+        _api = planes.Connect(_kubeconfig, PingAfter(ConnectionSettings.Kubelet), server => Server = server, _local);
+        _proxy = planes.Connect(_kubeconfig, PingAfter(ConnectionSettings.KubeProxy), balancer: _local);
         _reflectors = [.. planes.AreOurs ? OurWatches() : UpstreamsWatches()];
+
+        TimeSpan PingAfter(ConnectionSettings ours) => planes.AreOurs ? ours.KeepAlive!.PingAfter : TimeSpan.FromSeconds(30);
     }
 
     /// <summary>The number of the server that has its newest connection.</summary>

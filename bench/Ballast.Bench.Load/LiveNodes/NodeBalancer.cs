@@ -25,8 +25,9 @@ internal sealed class NodeBalancer : IDisposable
     private int _dials;
 
     /// <param name="ejected">Hears the address of each server that is ejected.</param>
-    public NodeBalancer(string kubeconfig, IReadOnlyList<BackendAddress> servers, Action<BackendAddress> ejected)
+    public NodeBalancer(string kubeconfig, ControlPlanes planes, Action<BackendAddress> ejected)
     {
+        var servers = planes.Addresses;
         var time = new OwnMachine();
         var trust = new ClusterTrust("", kubeconfig, time);
         _pool = new(time);
@@ -34,7 +35,8 @@ internal sealed class NodeBalancer : IDisposable
         _pool.Start(servers, []);
         var metrics = new LoadBalancerMetrics(Prometheus.Metrics.NewCustomRegistry(), _pool);
         var options = new HealthMonitorOptions(Interval: TimeSpan.FromSeconds(2), DrainTimeout: TimeSpan.FromSeconds(15));
-        _health = new(_pool, _probe, options, metrics, time, NullLogger<HealthMonitor>.Instance);
+        var probe = new RunningServersProbe(_probe, planes.IsKilled);
+        _health = new(_pool, probe, options, metrics, time, NullLogger<HealthMonitor>.Instance);
         _connector = new(new(_pool, new LeastConnectionsPolicy()), _health, metrics, time);
         var ownPort = IPEndPoint.Parse($"{servers[0]}");
         var noFile = new EndpointsState("", NullLogger<EndpointsState>.Instance);

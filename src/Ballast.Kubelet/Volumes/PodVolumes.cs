@@ -44,8 +44,6 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
     /// <summary>How long a change of a ConfigMap or a Secret may take to be seen; upstream's period.</summary>
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan ShortestRefreshInterval = TimeSpan.FromSeconds(10);
-
     /// <summary>As upstream. A rejected pod never starts, and a volume that is being detached may soon make room.</summary>
     private static readonly TimeSpan AttachPatience = TimeSpan.FromMinutes(2);
 
@@ -137,15 +135,12 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
         return UntilRegularRefresh();
     }
 
-    /// <summary>
-    /// All pods of a node refresh at the full minutes of its monotonic clock, so that they can share their reads. A pod whose volumes were
-    /// set up at 4:20 refreshes at 5:00. If that was at 4:55, it waits until 6:00.
-    /// </summary>
+    /// <summary>All pods of a node refresh at the full minutes of its monotonic clock, so that they can share their reads.</summary>
     private TimeSpan UntilRegularRefresh()
     {
-        var earliest = environment.Time.GetElapsedTime(0, _refreshed.At) + ShortestRefreshInterval;
-        var due = RefreshInterval * Math.Ceiling(earliest / RefreshInterval);
-        return due - environment.Time.GetElapsedTime(0);
+        var lastMinute = Math.Floor(environment.Time.GetElapsedTime(0, _refreshed.At) / RefreshInterval);
+        var left = RefreshInterval * (lastMinute + 1) - environment.Time.GetElapsedTime(0);
+        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
     /// <param name="variables">The container's, for <c>subPathExpr</c>.</param>

@@ -19,6 +19,9 @@ internal sealed class EndpointsFollower : IDisposable
 {
     private const string Slices = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?fieldSelector=metadata.name%3Dkubernetes";
 
+    /// <summary>After a restart of all servers, their checks may be put off for 90 s, to spare them handshakes.</summary>
+    private static readonly TimeSpan LongestRestart = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan BetweenLists = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan UntilChecked = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AfterRefusal = TimeSpan.FromSeconds(10);
@@ -122,13 +125,15 @@ internal sealed class EndpointsFollower : IDisposable
         if (server is { Health.State: BackendState.Unknown })
             return UntilChecked;
         if (server is { Health.State: not BackendState.Down })
-            await FollowAtAsync(server, cancel);
-        else if (!_pool.Backends.Any(known => known.WasReady))
         {
-            // The backends of the flag may have names that are in no certificate. Then their checks fail, but this name is accepted.
-            await ListAsync(_throughBalancer, NodeLocalBalancer.ServerName, cancel);
+            await FollowAtAsync(server, cancel);
+            return Pause;
         }
-        return Pause;
+        if (_pool.Backends.Any(known => known.WasReady && known.DrainingFor < LongestRestart))
+            return Pause;
+        // The backends of the flag may have names that are in no certificate. Then their checks fail, but this name is accepted.
+        await ListAsync(_throughBalancer, NodeLocalBalancer.ServerName, cancel);
+        return BetweenLists;
     }
 
     private async Task FollowAtAsync(Backend server, CancellationToken cancel)

@@ -17,6 +17,7 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
     private readonly HttpClient _http;
     private readonly HttpClient _anonymous;
     private readonly ConcurrentDictionary<BackendAddress, long> _accepted = []; // when each last accepted our credentials
+    private readonly ConcurrentDictionary<BackendAddress, string> _authorities = []; // the keys of the next
     private readonly ConcurrentDictionary<string, Socket[]> _sockets = []; // by HOST:PORT, the newest first
 
     // Connections are kept to spare the servers handshakes, but not for ever: accepting is checked too. Each balancer has its own
@@ -42,8 +43,17 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
 
     public bool SharesConnection => _http.DefaultRequestVersion == HttpVersion.Version20;
 
-    public TcpInfo? TcpInfoOf(BackendAddress address) =>
-        _sockets.GetValueOrDefault(new Uri($"https://{address}").Authority)?.Select(TcpInfo.Of).FirstOrDefault(info => info is not null);
+    public TcpInfo? TcpInfoOf(BackendAddress address)
+    {
+        // This is asked up to ten times a second, so the address is parsed only once.
+        var authority = _authorities.GetOrAdd(address, static known => new Uri($"https://{known}").Authority);
+        foreach (var socket in _sockets.GetValueOrDefault(authority) ?? [])
+        {
+            if (TcpInfo.Of(socket) is { } open)
+                return open;
+        }
+        return null;
+    }
 
     public async ValueTask<string?> ProbeAsync(BackendAddress address, CancellationToken cancel)
     {

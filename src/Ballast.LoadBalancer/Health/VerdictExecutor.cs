@@ -23,21 +23,22 @@ internal sealed class VerdictExecutor(
     // A pause of the garbage collector is shorter.
     private readonly AdaptiveTimeout _patience = new(TimeSpan.FromSeconds(1.5), time);
     private readonly Dictionary<Backend, (long At, bool MayBeWrong)> _ejections = [];
-    private readonly HashSet<Backend> _readySincePortOpened = [];
-    private long? _serverLostAt;
+    private readonly HashSet<Backend> _inService = []; // ready once, and neither ejected nor dead since
+    private (Backend Server, long At)? _lastDeath; // until that server is ready again
+    private long? _lastOutlierAt;
 
     public TimeSpan Patience => AreClientsMoving ? 4 * _patience.Current : _patience.Current;
 
     public bool ExpectsPauses => _patience.Times > 1;
 
-    public bool AreClientsMoving => _serverLostAt is { } lostAt && time.GetElapsedTime(lostAt) < WhileClientsMove;
+    public bool AreClientsMoving => IsRecent(_lastDeath?.At) || IsRecent(_lastOutlierAt);
 
     /// <returns>Whether the server has another state, or was ejected.</returns>
     public bool Execute(Verdict verdict, ServerObserver observer, Observation seen)
     {
         var backend = observer.Backend;
         var hasChanged = SetState(backend, verdict);
-        NoteClosedPort(backend, verdict, seen);
+        NoteDeath(backend, verdict, seen);
         metrics.Checked(backend, observer.TakeResults());
         // Its connections take a moment to close.
         var ejects = verdict.Ejection != Ejection.None && !WasEjectedWithin(options.Interval, backend);
@@ -51,20 +52,30 @@ internal sealed class VerdictExecutor(
         if (!backend.Listed && !seen.MayHaveClients && !(backend.IsEjected && WasEjectedWithin(options.DrainTimeout, backend)))
         {
             _ejections.Remove(backend);
-            _readySincePortOpened.Remove(backend);
+            _inService.Remove(backend);
             pool.Forget(backend);
         }
         return hasChanged || ejects;
     }
 
-    /// <summary>A server that crashes before it is ready had no clients, however often it does that.</summary>
-    private void NoteClosedPort(Backend backend, Verdict verdict, Observation seen)
+    /// <summary>Only a server in service has clients to lose. One that crashes again, or whose host boots, has none.</summary>
+    private void NoteDeath(Backend backend, Verdict verdict, Observation seen)
     {
         if (verdict.State == BackendState.Ready)
-            _readySincePortOpened.Add(backend);
-        else if (seen.IsRestarting && _readySincePortOpened.Remove(backend))
-            _serverLostAt = time.GetTimestamp();
+        {
+            _inService.Add(backend);
+            if (_lastDeath?.Server == backend)
+                _lastDeath = null;
+            return;
+        }
+        var isDead = seen.IsRestarting || verdict.Ejection == Ejection.HostIsGone;
+        if (isDead && _inService.Contains(backend))
+            _lastDeath = (backend, time.GetTimestamp());
+        if (isDead || verdict.Ejection != Ejection.None)
+            _inService.Remove(backend);
     }
+
+    private bool IsRecent(long? timestamp) => timestamp is { } at && time.GetElapsedTime(at) < WhileClientsMove;
 
     private bool WasEjectedWithin(TimeSpan span, Backend backend) =>
         _ejections.TryGetValue(backend, out var last) && time.GetElapsedTime(last.At) < span;
@@ -98,11 +109,10 @@ internal sealed class VerdictExecutor(
             log.LogInformation("Ejecting {Backend}: {Reason}", backend, reason);
         // A server that only finishes starting or restarts does not prove the verdict wrong.
         _ejections[backend] = (time.GetTimestamp(), backend is { Listed: true, WasReady: true } && !seen.Last.IsShuttingDown);
+        if (verdict.Ejection == Ejection.Outlier)
+            _lastOutlierAt = time.GetTimestamp();
         if (verdict.Ejection != Ejection.Drained)
-        {
-            _serverLostAt = time.GetTimestamp();
             observer.NoteFailure(reason);
-        }
         backend.Evict();
         if (backend.IsEjected && verdict.Ejection != Ejection.HostIsGone && seen.Ping is not null)
             observer.ReportEjection();

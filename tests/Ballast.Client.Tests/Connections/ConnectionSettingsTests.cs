@@ -11,8 +11,8 @@ public sealed class ConnectionSettingsTests
     [InlineData("https://api.example.com:6444", null, false)]
     public void A_node_pings_less_only_behind_its_own_load_balancer(string server, string? tlsServerName, bool isBalanced)
     {
-        var settings = ConnectionSettings.OfNode(new KubernetesClientConfiguration { Host = server, TlsServerName = tlsServerName });
+        var config = new KubernetesClientConfiguration { Host = server, TlsServerName = tlsServerName };
 
-        Assert.Equal(isBalanced ? ConnectionSettings.BehindNodeLocalBalancer : ConnectionSettings.Default, settings);
+        Assert.Equal(isBalanced, ConnectionSettings.IsNodeLocal(config));
     }
 }

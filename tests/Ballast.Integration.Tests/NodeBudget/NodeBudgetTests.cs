@@ -72,7 +72,7 @@ public sealed class NodeBudgetTests(ITestOutputHelper output) : IDisposable
         );
         await cluster.KubectlAsync("rollout", "status", "deployment/idle", "--timeout=60s");
         var traffic = new NodeTraffic(cluster, Worker);
-        // The worker's first connections go through the endpoint, until its balancer has drained that.
+        // For the requests of the pods' start to end.
         await Task.Delay(TimeSpan.FromSeconds(30));
 
         var rates = await traffic.CountAsync(Minutes);
@@ -86,9 +86,10 @@ public sealed class NodeBudgetTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(0, rates.Handshakes);
         Assert.InRange(rates.Requests["kubelet: update leases"], 5.5, 6.5);
         Assert.InRange(rates.Requests["kubelet: get configmaps"], 0.5, 1.5);
-        Assert.InRange(rates.Requests.Values.Sum(), 7, 12);
-        Assert.InRange(rates.Messages, 100, 170);
-        Assert.InRange(rates.Bytes, 1, 70_000);
+        // A busy machine makes heartbeats late, and each of those causes a check.
+        Assert.InRange(rates.Requests.Values.Sum() - rates.Requests.GetValueOrDefault("ballast-load-balancer: get /readyz"), 7, 12);
+        Assert.InRange(rates.Messages, 100, 180);
+        Assert.InRange(rates.Bytes, 1, 60_000);
         await AssertStreamsAsync(traffic, Streams);
 
         await cluster.KubectlWithAsync(DenyAll, "apply", "-f", "-");

@@ -70,7 +70,10 @@ public class FollowTests
         cluster.Start(o => o with { Backends = [new("localhost", a.Port)], Kubeconfig = cluster.Authority.WriteKubeconfig() });
 
         await cluster.BecomesAsync(a, BackendState.Ready);
-        await BalancerFixture.EventuallyAsync(() => !a.Watchers.IsEmpty, "a watch");
+        Assert.Equal(
+            ["127.0.0.1"],
+            cluster.Balancer.Pool.Backends.Where(backend => backend.Listed).Select(backend => backend.Address.Host)
+        );
     }
 
     [Fact]

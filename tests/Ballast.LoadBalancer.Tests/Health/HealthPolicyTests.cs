@@ -71,6 +71,17 @@ public sealed class HealthPolicyTests
     }
 
     [Fact]
+    public void The_endpoint_is_checked_only_while_it_is_needed()
+    {
+        var endpoint = Ready with { IsListed = false, IsFallback = true, MayHaveClients = false, Check = new(Seconds(60)) };
+
+        Assert.True(Judge(endpoint, Ready, Dead).CheckIn > TimeSpan.Zero);
+        Assert.True(Judge(endpoint, Dead, Dead).CheckIn <= TimeSpan.Zero);
+        Assert.True(Judge(endpoint with { MayHaveClients = true }, Ready, Dead).CheckIn <= TimeSpan.Zero);
+        Assert.True(Judge(endpoint with { Last = Dead.Last }, Ready, Dead).CheckIn <= TimeSpan.Zero);
+    }
+
+    [Fact]
     public void While_clients_move_a_slow_heartbeat_causes_no_check_but_a_waiting_client_does()
     {
         var slow = Ready with { Check = new(Seconds(1)), Heartbeat = (Seconds(0.25), IsPrompt: false) };

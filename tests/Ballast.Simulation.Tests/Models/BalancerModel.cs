@@ -184,7 +184,7 @@ internal sealed class BalancerModel : IHealthProbe
 
     private Connection Relay(Process client, Backend backend, Process server, CancellationToken evicted)
     {
-        var settings = client.Service == Worker.Service ? ConnectionSettings.BehindNodeLocalBalancer : ConnectionSettings.Default;
+        var settings = client.Service == Worker.Service ? ConnectionSettings.Kubelet : ConnectionSettings.Default;
         var connection = new Connection(client, _process, server) { KeepAlive = settings.KeepAlive, Relayed = Relayed };
         backend.Enter();
         connection.Closed += backend.Leave;

@@ -191,12 +191,41 @@ public sealed class EjectionTests : Scenario
             _third.Tcp = () => Quiet(World.Now - lostAt, roundTrip: 0.001);
         }
         else
-            _third.Says = () => throw new HttpRequestException(null, new SocketException((int)SocketError.ConnectionRefused));
+            _third.Says = Refuse;
         await PassAsync(pause);
 
         Freeze(_suspect);
 
         await AssertEjectedAsync(at);
+    }
+
+    [Fact]
+    public async Task A_server_that_is_back_from_a_crash_delays_no_ejection()
+    {
+        await StartAsync();
+        _third.Says = Refuse;
+        await PassAsync(2.5);
+        _third.Says = () => null;
+        await PassAsync(1.5);
+
+        Freeze(_suspect);
+
+        await AssertEjectedAsync(1.5);
+    }
+
+    [Fact]
+    public async Task A_lost_host_that_boots_delays_no_ejection()
+    {
+        await StartAsync();
+        var lostAt = World.Now;
+        _third.CheckTakes = () => Math.Max(Prompt, lostAt + 20 - World.Now);
+        _third.Says = Refuse;
+        _third.Tcp = () => Quiet(World.Now - lostAt, roundTrip: 0.001);
+        await PassAsync(22.5);
+
+        Freeze(_suspect);
+
+        await AssertEjectedAsync(1.5);
     }
 
     [Fact]
@@ -294,6 +323,8 @@ public sealed class EjectionTests : Scenario
 
     private static TcpInfo? Quiet(double seconds, double roundTrip) =>
         seconds < 5 ? new(TimeSpan.FromSeconds(seconds), seconds > 0, (int)(seconds / 0.4), TimeSpan.FromSeconds(roundTrip)) : null;
+
+    private static string? Refuse() => throw new HttpRequestException(null, new SocketException((int)SocketError.ConnectionRefused));
 
     private static void Freeze(ScriptedServer server) => (server.CheckTakes, server.PingTakes) = (() => Never, Never);
 
