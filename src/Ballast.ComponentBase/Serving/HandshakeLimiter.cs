@@ -23,7 +23,7 @@ public sealed class HandshakeLimiter(int permitLimit, TimeProvider time) : IDisp
 
     /// <summary>
     /// On a busy server a turn lasts as long as three waits in the thread pool's queue, far longer than its work. With one permit for
-    /// each core, handshakes got a twentieth of such a server's time, while a third of all nodes had no connection.
+    /// each core, handshakes would get a twentieth of its time, while a third of all nodes have no connection.
     /// </summary>
     public static int DefaultPermitLimit => 4 * Environment.ProcessorCount;
 
