@@ -88,7 +88,7 @@ public sealed class NodeBudgetTests(ITestOutputHelper output) : IDisposable
         Assert.InRange(rates.Requests["kubelet: get configmaps"], 0.5, 1.5);
         // A busy machine makes heartbeats late, and each of those causes a check.
         Assert.InRange(rates.Requests.Values.Sum() - rates.Requests.GetValueOrDefault("ballast-load-balancer: get /readyz"), 7, 12);
-        Assert.InRange(rates.Messages, 100, 180);
+        Assert.InRange(rates.Messages, 100, 170);
         Assert.InRange(rates.Bytes, 1, 60_000);
         await AssertStreamsAsync(traffic, Streams);
 
