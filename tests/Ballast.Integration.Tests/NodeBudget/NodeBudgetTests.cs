@@ -73,7 +73,7 @@ public sealed class NodeBudgetTests(ITestOutputHelper output) : IDisposable
         await cluster.KubectlAsync("rollout", "status", "deployment/idle", "--timeout=60s");
         var traffic = new NodeTraffic(cluster, Worker);
         // For the requests of the pods' start to end.
-        await Task.Delay(TimeSpan.FromSeconds(30));
+        await Task.Delay(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
 
         var rates = await traffic.CountAsync(Minutes);
         var connections = await traffic.ConnectionsAsync();
