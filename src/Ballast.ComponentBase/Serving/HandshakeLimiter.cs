@@ -22,8 +22,8 @@ public sealed class HandshakeLimiter(int permitLimit, TimeProvider time) : IDisp
     );
 
     /// <summary>
-    /// On a busy server a turn lasts as long as three waits in the thread pool's queue, far longer than its work. With one permit for
-    /// each core, handshakes would get a twentieth of its time, while a third of all nodes have no connection.
+    /// On a busy server, a handshake holds its permit far longer than it computes, because it waits in the thread pool's queue three
+    /// times. With one permit for each core, nodes would then take half a minute to reconnect after the death of another server.
     /// </summary>
     public static int DefaultPermitLimit => 4 * Environment.ProcessorCount;
 

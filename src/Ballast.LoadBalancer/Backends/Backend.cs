@@ -33,9 +33,6 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
 
     public bool Listed => _unlistedSince is null;
 
-    /// <summary>A seed that the cluster has never listed, such as the load balancer in front.</summary>
-    internal bool IsFallback => !_wasInService && !Listed;
-
     /// <summary>Whether it has ever been ready. If not, it may still be starting.</summary>
     internal bool WasReady => _wasReady;
 

@@ -125,8 +125,6 @@ internal sealed class HealthPolicy(IReadOnlyList<Observation> servers, HealthMon
     {
         if (server.Check.IsOpen)
             return null;
-        if (IsUnusedFallback(server))
-            return options.Interval;
         if (DefersChecks && server.IsRestarting)
             return HealthMonitorOptions.SlowAnswer;
         if (IsCompared(server) || (server.IsCheckRequested && !server.IsOverloaded))
@@ -134,10 +132,6 @@ internal sealed class HealthPolicy(IReadOnlyList<Observation> servers, HealthMon
         var turn = options.Interval - server.Check.Age;
         return SparedFor(server) is { } spared && spared > turn ? spared : turn;
     }
-
-    /// <summary>Checking it would cost the servers behind it one more connection from every node.</summary>
-    private bool IsUnusedFallback(Observation server) =>
-        server is { IsFallback: true, MayHaveClients: false, Last.HasPassed: true } && Others(server).Any(other => other.Last.HasPassed);
 
     /// <summary>Heartbeats travel one way, so they only prolong what a check has found.</summary>
     private TimeSpan? SparedFor(Observation server)

@@ -55,9 +55,6 @@ internal sealed record Observation(CheckResult Last)
 
     public bool IsListed { get; init; } = true;
 
-    /// <inheritdoc cref="Backend.IsFallback"/>
-    public bool IsFallback { get; init; }
-
     public bool IsEjected { get; init; }
 
     /// <summary>Whether an ejection would move anybody. Pods reach the servers directly, so their connections are not known.</summary>

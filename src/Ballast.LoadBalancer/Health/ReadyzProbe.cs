@@ -17,7 +17,7 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
     private readonly HttpClient _http;
     private readonly HttpClient _anonymous;
     private readonly ConcurrentDictionary<BackendAddress, long> _accepted = []; // when each last accepted our credentials
-    private readonly ConcurrentDictionary<BackendAddress, string> _authorities = []; // the keys of the next
+    private readonly ConcurrentDictionary<BackendAddress, string> _authorities = []; // each server's key in _sockets
     private readonly ConcurrentDictionary<string, Socket[]> _sockets = []; // by HOST:PORT, the newest first
 
     // Connections are kept to spare the servers handshakes, but not for ever: accepting is checked too. Each balancer has its own

@@ -69,7 +69,6 @@ internal sealed class ServerObserver(
                 IsOverloaded = _lateness.IsChronic,
                 IsRestarting = backend.WasReady && _last is { State: BackendState.Down, IsShuttingDown: true },
                 IsListed = backend.Listed,
-                IsFallback = backend.IsFallback,
                 IsEjected = backend.IsEjected,
                 MayHaveClients =
                     backend.Connections > 0

@@ -71,14 +71,11 @@ public sealed class HealthPolicyTests
     }
 
     [Fact]
-    public void The_endpoint_is_checked_only_while_it_is_needed()
+    public void The_endpoint_is_checked_although_it_has_no_clients_because_an_alert_rests_on_its_state()
     {
-        var endpoint = Ready with { IsListed = false, IsFallback = true, MayHaveClients = false, Check = new(Seconds(60)) };
+        var endpoint = Ready with { IsListed = false, MayHaveClients = false, Check = new(Seconds(60)) };
 
-        Assert.True(Judge(endpoint, Ready, Dead).CheckIn > TimeSpan.Zero);
-        Assert.True(Judge(endpoint, Dead, Dead).CheckIn <= TimeSpan.Zero);
-        Assert.True(Judge(endpoint with { MayHaveClients = true }, Ready, Dead).CheckIn <= TimeSpan.Zero);
-        Assert.True(Judge(endpoint with { Last = Dead.Last }, Ready, Dead).CheckIn <= TimeSpan.Zero);
+        Assert.True(Judge(endpoint, Prompt, Prompt).CheckIn <= TimeSpan.Zero);
     }
 
     [Fact]
