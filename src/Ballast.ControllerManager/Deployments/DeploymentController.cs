@@ -86,7 +86,7 @@ public sealed class DeploymentController : ObjectController<V1Deployment>
             );
             return;
         }
-        var family = Family.Of(deployment, await ClaimAsync(deployment, cancel));
+        var family = await FamilyOfAsync(deployment, cancel);
         if (deployment.Metadata.DeletionTimestamp is not null)
         {
             await ReportAsync(family, Progress.Status(deployment, family.Newest, family.All, Context.Now), cancel);
@@ -110,17 +110,19 @@ public sealed class DeploymentController : ObjectController<V1Deployment>
             Queue.AddAfter(ObjectKey.Of(deployment), (wait > TimeSpan.Zero ? wait : TimeSpan.Zero) + TimeSpan.FromSeconds(1));
     }
 
-    private Task<List<V1ReplicaSet>> ClaimAsync(V1Deployment deployment, CancellationToken cancel)
+    private async Task<Family> FamilyOfAsync(V1Deployment deployment, CancellationToken cancel)
     {
-        var claims = new Claims<V1ReplicaSet>(_setClient, async c =>
-            await Client.FindAsync(deployment.Metadata.NamespaceProperty, deployment.Metadata.Name, c)
-        );
-        return claims.ClaimAsync(
-            deployment,
-            LabelSelector.From(deployment.Spec.Selector),
-            _sets.Store.InNamespace(deployment.Metadata.NamespaceProperty),
-            cancel
-        );
+        var ns = deployment.Metadata.NamespaceProperty;
+        var selector = LabelSelector.From(deployment.Spec.Selector);
+        var claims = new Claims<V1ReplicaSet>(_setClient, async c => await Client.FindAsync(ns, deployment.Metadata.Name, c));
+        var cached = Family.Of(deployment, await claims.ClaimAsync(deployment, selector, _sets.Store.InNamespace(ns), cancel));
+        if (!IsScaling(cached) || cached.Active.Count == 1)
+            return cached;
+
+        // Proportional scaling must not rest on the cache, because no later sync corrects it. Sets of 8 and 5 pods that may have 33
+        // become 20 and 13. If the cache still shows 3 for the second, the first gets 25. That write has no conflict, so it stays.
+        var current = await _setClient.ListAsync(new ListScope(ns, selector.ToString()), cancel);
+        return Family.Of(deployment, current.Items.Where(set => set.Metadata.IsControlledBy(deployment)));
     }
 
     /// <summary>A ReplicaSet with pods that was last written for another size of the Deployment.</summary>

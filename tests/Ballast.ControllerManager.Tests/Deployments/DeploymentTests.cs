@@ -93,6 +93,33 @@ public sealed class DeploymentTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_proportion_is_of_the_real_sizes_while_the_cache_is_behind()
+    {
+        _cluster.BecomesReady = p => p.Spec.Containers[0].Image != "broken";
+        await StartAsync();
+        await CreateAsync(Make.Deployment("web", 10, maxSurge: "3", maxUnavailable: "2"));
+        await CompleteAsync("web", 10);
+        RefuseToScaleReplicaSetsTo(5);
+        await SetImageAsync("web", "broken");
+        await _cluster.UntilAsync(
+            async () =>
+                (await _cluster.ListAsync<V1ReplicaSet>()).Any(s => s.Status is { Replicas: 8, AvailableReplicas: 8 })
+                && (await SizesAsync()).SequenceEqual([3, 8]),
+            "three broken and eight old"
+        );
+        var release = _cluster.Server.HoldWatches("replicasets");
+        _cluster.Server.Intercept = null;
+        await _cluster.UntilAsync(async () => (await SizesAsync()).SequenceEqual([5, 8]), "five broken and eight old");
+
+        await PatchAsync("web", new { spec = new { replicas = 30 } });
+        await _cluster.UntilAsync(async () => (await SizesAsync()).Max() > 8, "the old ones to grow");
+        release();
+
+        await _cluster.UntilAsync(async () => (await SizesAsync()).Sum() == 33, "both to grow");
+        Assert.Equal([13, 20], await SizesAsync());
+    }
+
+    [Fact]
     public async Task A_change_during_a_rollout_is_rolled_out_at_once()
     {
         _cluster.BecomesReady = p => p.Spec.Containers[0].Image != "broken";
@@ -269,6 +296,17 @@ public sealed class DeploymentTests : IAsyncDisposable
     }
 
     private Task CreateAsync(V1Deployment deployment) => _cluster.Client.Resources<V1Deployment>().CreateAsync(deployment, Cluster.Cancel);
+
+    private void RefuseToScaleReplicaSetsTo(int size) =>
+        _cluster.Server.Intercept = async (request, cancel) =>
+        {
+            if (request.Method != HttpMethod.Put || !request.RequestUri!.AbsolutePath.Contains("/replicasets/", StringComparison.Ordinal))
+                return null;
+            var set = k8s.KubernetesJson.Deserialize<V1ReplicaSet>(await request.Content!.ReadAsStringAsync(cancel));
+            if (set.Spec.Replicas == size)
+                throw new HttpRequestException("connection refused");
+            return null;
+        };
 
     private Task SetImageAsync(string name, string image) => PatchAsync(name, new { spec = new { template = Make.Template(name, image) } });
 
