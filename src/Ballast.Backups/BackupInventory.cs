@@ -133,7 +133,8 @@ public sealed record BackupInventory(
         var ordered = isEarly[false].ToList();
         foreach (var early in isEarly[true])
         {
-            var (cluster, revision) = (early.Backup.Cluster, early.Backup.Revision);
+            var cluster = early.Backup.Cluster;
+            var revision = early.Backup.Revision;
             var next = ordered.FindIndex(stored => stored.Backup.Cluster == cluster && stored.Backup.Revision > revision);
             ordered.Insert(next < 0 ? ordered.Count : next, early);
         }

@@ -33,7 +33,8 @@ internal sealed class BackupTaking(BackupStore store, EtcdClient etcd, HostPaths
         {
             var (snapshot, member) = await new SnapshotSave(etcd, time).RunAsync(file, cancel);
             // In this order, a key that is added meanwhile is either in the backup, or newer than it and the reason for another.
-            var (taken, pki) = (time.GetUtcNow(), PkiArchive.Pack(host, key));
+            var taken = time.GetUtcNow();
+            var pki = PkiArchive.Pack(host, key);
             return await store.AddAsync(name, snapshot, member.Called, taken, pki, Owner, cancel, IsExtra, key);
         }
         finally

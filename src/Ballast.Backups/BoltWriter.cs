@@ -38,7 +38,8 @@ internal sealed class BoltWriter(Stream file)
         while (level.Length > 1)
         {
             // Evenly, because bbolt panics on a branch with a single child.
-            var (children, branches) = (level.LongLength, (level.Length + ChildrenPerBranch - 1) / ChildrenPerBranch);
+            var children = level.LongLength;
+            var branches = (level.Length + ChildrenPerBranch - 1) / ChildrenPerBranch;
             level = [.. level.Index().GroupBy(c => c.Index * (long)branches / children, c => c.Item).Select(c => WriteBranch([.. c]))];
         }
         var root = new byte[BoltFile.BucketBytes];
@@ -82,7 +83,8 @@ internal sealed class BoltWriter(Stream file)
     {
         var dataAt = BoltMeta.HeaderBytes + entries.Count * BoltFile.ElementBytes;
         var pages = (dataAt + entries.Sum(entry => entry.Key.Length + entry.Value.Length) + PageBytes - 1) / PageBytes;
-        var (id, page) = (_nextPage, new byte[pages * PageBytes]);
+        var id = _nextPage;
+        var page = new byte[pages * PageBytes];
         BinaryPrimitives.WriteInt64LittleEndian(page, id);
         BinaryPrimitives.WriteUInt16LittleEndian(page.AsSpan(8), kind);
         BinaryPrimitives.WriteUInt16LittleEndian(page.AsSpan(10), (ushort)entries.Count);

@@ -40,7 +40,8 @@ public static class MemberData
         );
         // It takes as long as the snapshot is large.
         restore = restore with { Timeout = Timeout.InfiniteTimeSpan };
-        var (result, program) = (await (isScratch ? restore.AsExpendable() : restore).RunAsync(cancel), Path.GetFileName(tool.Program));
+        var result = await (isScratch ? restore.AsExpendable() : restore).RunAsync(cancel);
+        var program = Path.GetFileName(tool.Program);
         if (result.Failure is not { } failure)
             return;
         var message = $"{program} cannot restore {snapshot}: {failure}";

@@ -48,7 +48,8 @@ internal sealed class ScratchEtcd : IAsyncDisposable
 
     private ScratchEtcd(string folder, TimeProvider time)
     {
-        (_folder, _time) = (folder, time);
+        _folder = folder;
+        _time = time;
         Tls = new(Path.Combine(folder, "ca.crt"), Path.Combine(folder, "client.crt"), Path.Combine(folder, "client.key"));
     }
 

@@ -21,8 +21,12 @@ internal sealed class SnapshotContents
     // The newest revision of every live key.
     private readonly SortedDictionary<string, byte[]> _revisions;
 
-    private SnapshotContents(string path, long revision, SortedDictionary<string, byte[]> revisions) =>
-        (_path, Revision, _revisions) = (path, revision, revisions);
+    private SnapshotContents(string path, long revision, SortedDictionary<string, byte[]> revisions)
+    {
+        _path = path;
+        Revision = revision;
+        _revisions = revisions;
+    }
 
     /// <summary>The store's revision.</summary>
     public long Revision { get; }
@@ -82,7 +86,8 @@ internal sealed class SnapshotContents
     /// <summary>The names of the keys that the current values below <paramref name="prefix"/> are encrypted with.</summary>
     public IReadOnlyCollection<string> EncryptionKeysBelow(string prefix)
     {
-        var (names, below) = (new SortedSet<string>(StringComparer.Ordinal), prefix.TrimEnd('/') + "/");
+        var names = new SortedSet<string>(StringComparer.Ordinal);
+        var below = prefix.TrimEnd('/') + "/";
         Visit(
             (key, value) =>
             {

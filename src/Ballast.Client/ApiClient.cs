@@ -27,7 +27,9 @@ public sealed class ApiClient : IDisposable
     /// <param name="userAgent">The component's name.</param>
     public ApiClient(KubernetesClientConfiguration config, HttpMessageHandler transport, string userAgent)
     {
-        (BaseUri, UserAgent, _serverName) = (new(config.Host.TrimEnd('/') + "/"), userAgent, config.TlsServerName);
+        BaseUri = new(config.Host.TrimEnd('/') + "/");
+        UserAgent = userAgent;
+        _serverName = config.TlsServerName;
         _credentials = config switch
         {
             { TokenProvider: { } renewed } => new TokenCredentials(renewed),

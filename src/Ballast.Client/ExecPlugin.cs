@@ -22,7 +22,8 @@ internal sealed class ExecPlugin : ITokenProvider
 
     public ExecPlugin(ConfigurationField exec)
     {
-        (_apiVersion, _installHint) = (exec["apiVersion"].Required("client.authentication.k8s.io/v1"), exec["installHint"].Text());
+        _apiVersion = exec["apiVersion"].Required("client.authentication.k8s.io/v1");
+        _installHint = exec["installHint"].Text();
         var request = new JsonObject
         {
             ["apiVersion"] = _apiVersion,

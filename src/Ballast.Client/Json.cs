@@ -40,7 +40,8 @@ public static class Json
             return true;
         if (left is null || right is null)
             return false;
-        var (a, b) = (JsonCodec.Api.Serialize(left), JsonCodec.Api.Serialize(right));
+        var a = JsonCodec.Api.Serialize(left);
+        var b = JsonCodec.Api.Serialize(right);
         return a == b || JsonNode.DeepEquals(JsonNode.Parse(a), JsonNode.Parse(b));
     }
 

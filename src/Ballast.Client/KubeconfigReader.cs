@@ -30,7 +30,8 @@ public static class KubeconfigReader
         _ = kubeconfig.Root["current-context"].Required("kubernetes-admin@kubernetes");
         if (kubeconfig.CurrentContext.IsSet)
             _ = kubeconfig.CurrentContext["cluster"].Required("kubernetes");
-        var (cluster, user) = (kubeconfig.CurrentCluster, kubeconfig.CurrentUser);
+        var cluster = kubeconfig.CurrentCluster;
+        var user = kubeconfig.CurrentUser;
         string[] files =
         [
             .. new[] { (cluster, "certificate-authority"), (user, "client-certificate"), (user, "client-key") }
@@ -82,7 +83,9 @@ public static class KubeconfigReader
     private static K8SConfiguration Model(KubeconfigDocument kubeconfig, ClusterEndpoint endpoint, UserCredentials? credentials)
     {
         var context = kubeconfig.CurrentContext;
-        var (name, cluster, user) = (kubeconfig.Root["current-context"].Text(), context["cluster"].Text(), context["user"].Text());
+        var name = kubeconfig.Root["current-context"].Text();
+        var cluster = context["cluster"].Text();
+        var user = context["user"].Text();
         var details = new ContextDetails
         {
             Cluster = cluster,

@@ -18,14 +18,16 @@ internal sealed class ListStream<TItem>(Func<ArraySegment<byte>, TItem> decode, 
     /// <exception cref="JsonException">It is not a list, or was cut short.</exception>
     public async Task<ResourceList<TItem>> ReadAsync(Stream body, CancellationToken cancel)
     {
-        var (buffer, held) = (new byte[FirstSize], 0);
+        var buffer = new byte[FirstSize];
+        var held = 0;
         using var rest = new MemoryStream();
         while (true)
         {
             if (body != rest && isLate?.Invoke() == true)
             {
                 await body.CopyToAsync(rest, cancel);
-                (body, rest.Position) = (rest, 0);
+                body = rest;
+                rest.Position = 0;
             }
             held += await body.ReadAtLeastAsync(buffer.AsMemory(held), buffer.Length - held, throwOnEndOfStream: false, cancel);
             var isLast = held < buffer.Length;
@@ -46,7 +48,10 @@ internal sealed class ListStream<TItem>(Func<ArraySegment<byte>, TItem> decode, 
         var reader = new Utf8JsonReader(json, isLast, _state);
         var taken = 0;
         while (reader.Read() && TryTake(json, ref reader))
-            (taken, _state) = ((int)reader.BytesConsumed, reader.CurrentState);
+        {
+            taken = (int)reader.BytesConsumed;
+            _state = reader.CurrentState;
+        }
         return taken;
     }
 

@@ -50,7 +50,8 @@ internal static class RawJson
 
     private static int LengthOfArray(ReadOnlySpan<byte> json)
     {
-        var (depth, isInString) = (0, false);
+        var depth = 0;
+        var isInString = false;
         for (var i = 0; i < json.Length; i++)
         {
             if (json[i] == '"')

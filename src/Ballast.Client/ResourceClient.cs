@@ -330,7 +330,8 @@ public sealed class ResourceClient<T>
     /// <returns>The object as the deletion left it; null if it was already gone.</returns>
     public async Task<T?> TryDeleteAsync(T item, CancellationToken cancel)
     {
-        var (path, options) = (Path(item.Metadata.NamespaceProperty, item.Metadata.Name), new V1Preconditions { Uid = item.Metadata.Uid });
+        var path = Path(item.Metadata.NamespaceProperty, item.Metadata.Name);
+        var options = new V1Preconditions { Uid = item.Metadata.Uid };
         try
         {
             return await ReadAsync<T>(HttpMethod.Delete, path, Body(new() { Preconditions = options }), JsonAccept, cancel);

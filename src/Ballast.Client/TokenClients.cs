@@ -21,8 +21,11 @@ public sealed class TokenClients : IDisposable
     private readonly KubernetesClientConfiguration _server;
     private readonly HttpMessageHandler _transport;
 
-    internal TokenClients(KubernetesClientConfiguration server, HttpMessageHandler transport) =>
-        (_server, _transport) = (server, transport);
+    internal TokenClients(KubernetesClientConfiguration server, HttpMessageHandler transport)
+    {
+        _server = server;
+        _transport = transport;
+    }
 
     /// <param name="rate">Limits its requests; null for no limit.</param>
     public ApiClient Create(string userAgent, IBearerTokenSource tokens, TokenBucket? rate = null)

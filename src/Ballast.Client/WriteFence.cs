@@ -26,7 +26,10 @@ public sealed class WriteFence
     {
         if (holder.Length == 0 || holder.AsSpan().ContainsAnyExceptInRange(' ', '~'))
             throw new ArgumentException($"\"{holder}\" cannot be sent in a header: it must be printable ASCII", nameof(holder));
-        (Lease, Holder, _mayWrite, _lost) = (lease, holder, mayWrite, lost);
+        Lease = lease;
+        Holder = holder;
+        _mayWrite = mayWrite;
+        _lost = lost;
     }
 
     public string Lease { get; }

@@ -36,7 +36,8 @@ internal sealed class ControllerMetrics(CollectorRegistry? registry)
     /// </summary>
     public void Gauge(string name, string help, string[] labels, Func<IEnumerable<Sample>> read)
     {
-        var (gauge, turn) = (_factory.CreateGauge(name, help, labels), new Lock());
+        var gauge = _factory.CreateGauge(name, help, labels);
+        var turn = new Lock();
         BeforeCollect(name, () =>
         {
             lock (turn)

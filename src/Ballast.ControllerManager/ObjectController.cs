@@ -22,7 +22,8 @@ public abstract class ObjectController<T> : IController
     /// <param name="isOptional">The API may not serve the kind: the other controllers start without it.</param>
     private protected ObjectController(ControllerContext context, string name, int workers, bool isOptional = false)
     {
-        (Context, _workers) = (context, workers);
+        Context = context;
+        _workers = workers;
         Client = context.Client.Resources<T>(context.Informers.Version);
         _loop = context.Loop<ObjectKey>(name, SyncAsync);
         var informer = isOptional ? context.Informers.ForOptional<T>() : context.Informers.For<T>();

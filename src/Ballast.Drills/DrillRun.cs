@@ -81,7 +81,8 @@ public sealed class DrillRun(IDrillTarget cluster, DrillPlan plan, IDrillProgres
 
     private async Task<Application?> ApplicationOnAsync(ApiClient api, ClusterStatus layout, CancellationToken cancel)
     {
-        var (image, mayBeHollow) = (plan.Image ?? await cluster.LoadImageAsync(cancel), cluster.Laboratory is not null);
+        var image = plan.Image ?? await cluster.LoadImageAsync(cancel);
+        var mayBeHollow = cluster.Laboratory is not null;
         if (image is null)
             steps.Warn($"no application is asked, because {(mayBeHollow ? "pods are hollow" : "--image is not given")}");
         return layout.Hosts.Where(h => h.Role == "worker").ToList() is { Count: > 0 } workers && (mayBeHollow || image is not null)

@@ -90,7 +90,8 @@ internal sealed class Endpoint : IDisposable
     {
         using var call = new Maintenance.MaintenanceClient(Invoker).StatusAsync(new(), null, DateTime.UtcNow + timeout, cancel);
         var status = await call.ConfigureAwait(false);
-        (Silent, Term) = (false, status.RaftTerm);
+        Silent = false;
+        Term = status.RaftTerm;
         return status;
     }
 

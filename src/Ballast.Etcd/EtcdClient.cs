@@ -18,7 +18,8 @@ public sealed class EtcdClient : IDisposable
 
     public EtcdClient(EtcdOptions options, TimeProvider time)
     {
-        (_options, _time) = (options, time);
+        _options = options;
+        _time = time;
         _pool = new EndpointPool(options, time);
         Endpoints = options.Endpoints;
         var calls = new Calls(_pool, options, time);
@@ -31,8 +32,13 @@ public sealed class EtcdClient : IDisposable
     }
 
     /// <summary>A client of a store in this process. It has no endpoints, and no members to maintain.</summary>
-    public EtcdClient(IKeyValues keyValues, IWatches watches, ILeases leases) =>
-        (KeyValues, Watches, Leases, Endpoints) = (keyValues, watches, leases, []);
+    public EtcdClient(IKeyValues keyValues, IWatches watches, ILeases leases)
+    {
+        KeyValues = keyValues;
+        Watches = watches;
+        Leases = leases;
+        Endpoints = [];
+    }
 
     public IReadOnlyList<Uri> Endpoints { get; }
 

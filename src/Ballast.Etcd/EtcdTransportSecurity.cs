@@ -24,7 +24,10 @@ internal sealed class EtcdTransportSecurity(EtcdTls tls)
                 // Compare contents: a symlink's timestamps say nothing about its target. New connections are rare.
                 var text = (File.ReadAllText(tls.CertFile), File.ReadAllText(tls.KeyFile));
                 if (_client is null || text != _text)
-                    (_client, _text) = (X509Certificate2.CreateFromPem(text.Item1, text.Item2), text);
+                {
+                    _client = X509Certificate2.CreateFromPem(text.Item1, text.Item2);
+                    _text = text;
+                }
             }
             catch (Exception failure)
                 when (_client is not null

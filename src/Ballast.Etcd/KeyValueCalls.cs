@@ -110,7 +110,8 @@ internal sealed class KeyValueCalls(Calls calls) : IKeyValues
         };
         foreach (var other in others)
         {
-            var (compare, isCondition) = (At(other.Key, other.ModRevision), other.ModRevision != KeyRevision.Any);
+            var compare = At(other.Key, other.ModRevision);
+            var isCondition = other.ModRevision != KeyRevision.Any;
             if (!other.ValuePrefix.IsEmpty)
                 request.Compare.Add(StartsWith(compare.Key, other.ValuePrefix.Span));
             else if (isCondition)

@@ -64,7 +64,8 @@ internal sealed class MemberSurvey(EndpointPool pool, TimeProvider time)
                     pool.Term = status.RaftTerm;
                 if (member.GivenUpAt is { } verdict)
                     _silence.CameBack(verdict);
-                (member.GivenUpAt, member.Endpoint.Silent) = (null, false);
+                member.GivenUpAt = null;
+                member.Endpoint.Silent = false;
             }
         }
         catch (RpcException)

@@ -80,7 +80,8 @@ internal sealed class RevisionHistory
 
     private EtcdEvent? EventOf(KeyChange change)
     {
-        var (before, at) = (Get(change.Key), Revision + 1);
+        var before = Get(change.Key);
+        var at = Revision + 1;
         if (change.Value is null)
             return before is null ? null : new(true, new(change.Key, default, at, 0, 0, 0), before);
         return new(
@@ -100,7 +101,8 @@ internal sealed class RevisionHistory
 
     private int FirstFrom(string key)
     {
-        var (low, high) = (0, _byKey.Count);
+        var low = 0;
+        var high = _byKey.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;

@@ -191,7 +191,8 @@ internal sealed class Kubelet(KubeletOptions options, RuntimeSet runtimes, ApiCl
         CancellationToken cancel
     )
     {
-        var (volumes, resources) = (environment.Volumes, environment.Resources);
+        var volumes = environment.Volumes;
+        var resources = environment.Resources;
         var source = new PodSource(client, options.NodeName, workers, runtimes.Ordinary, _time, _logs);
         using var reporter = new PodStatusReporter(
             statuses,

@@ -42,7 +42,8 @@ public sealed class ApiLoadBalancer : IDisposable
     /// <summary>Binds its address. Throws <see cref="UsageException"/> when it cannot do its work.</summary>
     public ApiLoadBalancer(LoadBalancerOptions options, CollectorRegistry registry, TimeProvider time, ILoggerFactory logs)
     {
-        (_options, _time) = (options, time);
+        _options = options;
+        _time = time;
         var state = new EndpointsState(options.StateFile, logs.CreateLogger<EndpointsState>());
         var remembered = state.Load();
         if (options.Backends.Count == 0 && remembered.Count == 0)
@@ -77,7 +78,8 @@ public sealed class ApiLoadBalancer : IDisposable
         AddressReport.Expose(registry, elector.Reports);
         foreach (var (virtualBind, _) in options.Fronts)
         {
-            var (listener, log) = (Listen(virtualBind, isVirtual: true), logs.CreateLogger<VirtualFront>());
+            var listener = Listen(virtualBind, isVirtual: true);
+            var log = logs.CreateLogger<VirtualFront>();
             var route = _bgp is null ? null : new RoutePreference(RealServers(), _probe.AcceptsAsync);
             var front = new VirtualFront(listener, options.Bind.Address, RealServers(), _health, route, elector, time, log);
             _fronts.Add(front);

@@ -39,7 +39,8 @@ internal sealed class ConntrackFlags(FlagSet flags)
     /// <exception cref="UsageException">A value is negative.</exception>
     public Dictionary<string, long> Sysctls()
     {
-        var (perCore, min) = (Checked(_perCore.Name, _perCore.Value), Checked(_min.Name, _min.Value));
+        var perCore = Checked(_perCore.Name, _perCore.Value);
+        var min = Checked(_min.Name, _min.Value);
         var all = new Dictionary<string, long>
         {
             [KernelSettings.ConntrackMax] = perCore == 0 ? 0 : Math.Max(Math.Min(perCore * Environment.ProcessorCount, MostByCores), min),

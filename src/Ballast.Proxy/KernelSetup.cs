@@ -40,7 +40,8 @@ internal static class KernelSetup
     public static async Task<List<string>> CheckAsync(NetworkTools tools, CancellationToken cancel)
     {
         var options = new ProxyOptions("node") { ClusterCidrs = Ranges, NftHasIntegerKeys = await HasIntegerKeysAsync(tools, cancel) };
-        var (table, rules) = (new NftTable(Table, tools), new ServiceRules(options));
+        var table = new NftTable(Table, tools);
+        var rules = new ServiceRules(options);
         if ((await table.RefusalAsync(Services(rules, Endpoints[..1]), cancel) ?? await ConntrackFailureAsync(tools, cancel)) is { } why)
             throw new UsageException($"this needs root, a kernel with nftables and NAT, and the package nftables ({why})");
         var refusals = await Task.WhenAll(

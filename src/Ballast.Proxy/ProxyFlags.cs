@@ -221,7 +221,9 @@ internal sealed class ProxyFlags(FlagSet flags)
 
     private DnsOptions DnsOptions()
     {
-        var (address, node, domain) = (Address(_dns), Address(_address), _domain.Value.TrimEnd('.'));
+        var address = Address(_dns);
+        var node = Address(_address);
+        var domain = _domain.Value.TrimEnd('.');
         Require(
             node.AddressFamily == address.AddressFamily && node.GetAddressBytes().Any(b => b != 0),
             "--cluster-dns needs this node's address of the same IP family in --bind-address"

@@ -15,7 +15,9 @@ internal sealed class ServiceCatalog
 
     public ServiceCatalog(SharedInformerFactory informers)
     {
-        (Services, Slices, Ranges) = (informers.For<V1Service>(), informers.For<V1EndpointSlice>(), informers.For<V1ServiceCIDR>());
+        Services = informers.For<V1Service>();
+        Slices = informers.For<V1EndpointSlice>();
+        Ranges = informers.For<V1ServiceCIDR>();
         _byService = Slices.Store.AddIndex("service", slice => [ServiceOf(slice).ToString()]);
         _byNode = Slices.Store.AddIndex("node", slice => (slice.Endpoints ?? []).Select(e => e.NodeName).OfType<string>().Distinct());
         _byOrigin = Services.Store.AddIndex("origin", service => AssignedAddresses.OriginOf(service) is { } origin ? [origin] : []);

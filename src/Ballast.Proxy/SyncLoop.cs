@@ -43,7 +43,8 @@ internal sealed class SyncLoop(string what, TimeSpan pause, TimeSpan period, Com
             {
                 await sync(Interlocked.Exchange(ref _verify, false), cancel);
                 Volatile.Write(ref _lastSuccess, _time.GetTimestamp());
-                (failures, Failure) = (0, null);
+                failures = 0;
+                Failure = null;
                 await Task.Delay(pause, _time, cancel);
             }
             catch (KernelException failure)

@@ -79,7 +79,8 @@ internal sealed class KubeScheduler : IDisposable
         );
 
         var cache = new SchedulerCache();
-        var (pods, namespaces) = (_informers.For<V1Pod>(), _informers.For<V1Namespace>());
+        var pods = _informers.For<V1Pod>();
+        var namespaces = _informers.For<V1Namespace>();
         var snapshot = new Snapshot { NamespaceLabels = name => namespaces.Store.Get("", name)?.Metadata.Labels };
         var handlers = new ClusterEventHandlers(cache, _queue, nominator, pod =>
             profiles.ContainsKey(pod.Spec.SchedulerName ?? SchedulerConfiguration.DefaultSchedulerName)
@@ -156,7 +157,8 @@ internal sealed class KubeScheduler : IDisposable
     /// <summary>NodeResourcesFit ignores resources that only an extender manages.</summary>
     private static ProfileConfiguration WithoutManaged(ProfileConfiguration profile, IReadOnlyList<ExtenderConfiguration> extenders)
     {
-        var (arguments, fit) = (profile.Arguments, profile.Arguments.NodeResourcesFit);
+        var arguments = profile.Arguments;
+        var fit = profile.Arguments.NodeResourcesFit;
         string[] managed = [.. extenders.SelectMany(e => e.ManagedResources).Where(r => r.IgnoredByScheduler).Select(r => r.Name)];
         return profile with
         {

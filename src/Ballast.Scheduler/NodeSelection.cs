@@ -84,7 +84,8 @@ internal sealed class NodeSelection(int percentageOfNodesToScore, Random random,
             : snapshot.AllNodes;
         var enough = profile.HasScores || extenders.Count > 0 ? EnoughNodes(nodes.Length, profile.PercentageOfNodesToScore) : 1;
         var feasible = new List<NodeInfo>(Math.Min(enough, nodes.Length));
-        var (seen, next) = (0, nodes.Length == 0 ? 0 : _start % nodes.Length);
+        var seen = 0;
+        var next = nodes.Length == 0 ? 0 : _start % nodes.Length;
         for (; seen < nodes.Length && feasible.Count < enough; seen++)
         {
             var node = nodes[next];
@@ -159,11 +160,15 @@ internal sealed class NodeSelection(int percentageOfNodesToScore, Random random,
 
     private int Best(long[] scores)
     {
-        var (best, ties) = (0, 1);
+        var best = 0;
+        var ties = 1;
         for (var i = 1; i < scores.Length; i++)
         {
             if (scores[i] > scores[best])
-                (best, ties) = (i, 1);
+            {
+                best = i;
+                ties = 1;
+            }
             // Each of k equals ends up chosen with probability 1/k.
             else if (scores[i] == scores[best] && random.Next(++ties) == 0)
                 best = i;

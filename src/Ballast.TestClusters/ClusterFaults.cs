@@ -14,8 +14,12 @@ public sealed class ClusterFaults
     private readonly HollowNodes _nodes;
     private readonly MovableClock _clock;
 
-    internal ClusterFaults(ApiServerHost server, HollowNodes nodes, MovableClock clock) =>
-        (_server, _nodes, _clock) = (server, nodes, clock);
+    internal ClusterFaults(ApiServerHost server, HollowNodes nodes, MovableClock clock)
+    {
+        _server = server;
+        _nodes = nodes;
+        _clock = clock;
+    }
 
     /// <summary>
     /// Ends the API server as a crash does, and returns when a new one is ready at the same address. Connections break, and a watch that

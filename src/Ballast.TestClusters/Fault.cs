@@ -16,7 +16,9 @@ public sealed class Fault : IDisposable
     internal Fault(Func<ApiRequest, bool> matches, int times, HttpStatusCode? status)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(times);
-        (_matches, _left, Status) = (matches, times, status);
+        _matches = matches;
+        _left = times;
+        Status = status;
     }
 
     /// <summary>How many requests it has met so far.</summary>

@@ -17,7 +17,9 @@ public sealed class WebhookEndpoint
 
     internal WebhookEndpoint(int port, PemPair pair, string authority, string folder)
     {
-        (Port, _pair, CaBundle) = (port, pair, authority);
+        Port = port;
+        _pair = pair;
+        CaBundle = authority;
         CertificateDirectory = Directory.CreateDirectory(folder).FullName;
         _ = pair.Save(Path.Combine(folder, "tls"));
     }

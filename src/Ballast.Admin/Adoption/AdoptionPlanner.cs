@@ -212,7 +212,8 @@ internal sealed class AdoptionPlanner(
         var balancer = new HostBalancer(host);
         foreach (var name in HostKubeconfigs.Names.Where(name => _isControlPlane || name == "kubelet.conf"))
         {
-            var (path, user) = (paths.Kubeconfig(name), name == "kubelet.conf" ? HostFiles.NodeUser(host.Name).CommonName : null);
+            var path = paths.Kubeconfig(name);
+            var user = name == "kubelet.conf" ? HostFiles.NodeUser(host.Name).CommonName : null;
             notes.Note(
                 name,
                 $"server: {HostKubeconfigs.ServerOf(path)}",

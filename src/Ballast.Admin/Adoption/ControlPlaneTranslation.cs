@@ -71,7 +71,8 @@ internal sealed class ControlPlaneTranslation(
         List<(string, string)> rendered = [];
         foreach (var pod in Pods(cluster, patches))
         {
-            var (manifest, text) = (manifests.Single(m => m.Component == pod.Component), pod.Render());
+            var manifest = manifests.Single(m => m.Component == pod.Component);
+            var text = pod.Render();
             var command = ManifestDifference.CommandOf(ManifestDifference.Parse(text));
             NoteFlags(manifest, command, cluster);
             NoteTheRest(manifest, cluster);
@@ -163,10 +164,13 @@ internal sealed class ControlPlaneTranslation(
 
     private void NoteFlags(KubeadmManifest manifest, IReadOnlyList<string> command, ClusterConfiguration cluster)
     {
-        var (component, before, after) = (manifest.Component, manifest.Flags, CommandFlags.Of(command));
+        var component = manifest.Component;
+        var before = manifest.Flags;
+        var after = CommandFlags.Of(command);
         foreach (var flag in before)
         {
-            var (text, now) = (CommandFlags.Text(flag.Key, flag), after[flag.Key].TakeLast(IsOfThisHost(flag) ? 1 : int.MaxValue).ToList());
+            var text = CommandFlags.Text(flag.Key, flag);
+            var now = after[flag.Key].TakeLast(IsOfThisHost(flag) ? 1 : int.MaxValue).ToList();
             if (!IsKnown(component, flag.Key))
                 notes.Object(AdoptionNotes.Flags, $"{component} has no flag --{flag.Key}, and would run without it");
             if (now is [])

@@ -127,7 +127,8 @@ public sealed class HostAdoption(string program, IComponentChecks checks, ISteps
             notes,
             time
         ).PlanAsync();
-        var (host, change) = (record.HostOn(_paths), new HostSwitch(_paths, record, Timeout, steps, time));
+        var host = record.HostOn(_paths);
+        var change = new HostSwitch(_paths, record, Timeout, steps, time);
         foreach (var (address, port) in new[] { (host.Address, HostBalancer.Port), (host.Loopback, HostBalancer.StatusPort) })
         {
             if (!ListeningPort.IsFree(address, port))

@@ -19,11 +19,9 @@ internal static class HostKubeconfigs
     public static string Through(HostBalancer balancer, string path, string? user)
     {
         var kubeconfig = Open(path);
-        var (cluster, context, credentials) = (
-            kubeconfig.CurrentCluster.Value!,
-            kubeconfig.CurrentContext.Value!,
-            kubeconfig.CurrentUser.Value!
-        );
+        var cluster = kubeconfig.CurrentCluster.Value!;
+        var context = kubeconfig.CurrentContext.Value!;
+        var credentials = kubeconfig.CurrentUser.Value!;
         (cluster["server"], cluster[ServerName]) = (balancer.Server, HostBalancer.ServerName);
         if (user is not null)
             (context["user"], credentials.Parent!["name"]) = (user, user);
@@ -33,7 +31,8 @@ internal static class HostKubeconfigs
     /// <summary>The file at <paramref name="path"/>, leading where <paramref name="original"/> does.</summary>
     public static string Back(string path, string original)
     {
-        var (kubeconfig, old) = (Open(path), Open(original).CurrentCluster.Value!);
+        var kubeconfig = Open(path);
+        var old = Open(original).CurrentCluster.Value!;
         var cluster = kubeconfig.CurrentCluster.Value!.AsObject();
         foreach (var field in new[] { "server", ServerName })
         {

@@ -26,7 +26,8 @@ internal sealed class ApplySetPruning(ResourceDiscovery kinds, ISteps steps)
         CancellationToken cancel
     )
     {
-        var (changes, remaining) = (new List<ManifestChange>(), new List<ManifestChange>());
+        var changes = new List<ManifestChange>();
+        var remaining = new List<ManifestChange>();
         var leaving = await LeavingAsync(parent, applied, cancel);
         var held = Charts.Objects?.ToHashSet();
         foreach (var (change, uid, served) in await WithDataAsync(leaving, applied, cancel))

@@ -34,8 +34,11 @@ public sealed class ManifestFiles
 
     private readonly List<ConfigurationFile> _files;
 
-    private ManifestFiles(List<ConfigurationFile> files) =>
-        (_files, Objects) = (files, [.. files.SelectMany(file => file.Documents).SelectMany(ObjectsIn)]);
+    private ManifestFiles(List<ConfigurationFile> files)
+    {
+        _files = files;
+        Objects = [.. files.SelectMany(file => file.Documents).SelectMany(ObjectsIn)];
+    }
 
     public IEnumerable<JsonObject> Documents => Objects.Select(item => item.Source.Value!.AsObject());
 
@@ -101,7 +104,8 @@ public sealed class ManifestFiles
 
     private static IEnumerable<ManifestObject> ObjectsIn(ConfigurationField document)
     {
-        var (version, kind) = (document.AllowUnknownFields()["apiVersion"].Required("v1"), document["kind"].Required("ConfigMap"));
+        var version = document.AllowUnknownFields()["apiVersion"].Required("v1");
+        var kind = document["kind"].Required("ConfigMap");
         if (kind.EndsWith("List", StringComparison.Ordinal) && (kind == "List" || document["items"].IsSet))
             return document["items"].Items().SelectMany(ObjectsIn);
         if (kind == "Kustomization" && version.StartsWith("kustomize.config.k8s.io/", StringComparison.Ordinal))
@@ -110,7 +114,8 @@ public sealed class ManifestFiles
             return [];
         if (version.Split('/') is var parts && (parts.Length > 2 || parts.Any(part => NameRules.DnsSubdomain(part).Any())))
             document["apiVersion"].Refuse($"is \"{version}\", but should be like v1 or apps/v1");
-        var (metadata, groupVersion) = (document["metadata"], GroupVersion.Parse(version));
+        var metadata = document["metadata"];
+        var groupVersion = GroupVersion.Parse(version);
         _ = metadata["labels"].Entries();
         return
         [

@@ -50,7 +50,8 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
                 continue;
             using var current = HostCertificate.Parse(pair.CertificatePem, certificate.Name);
             using var ca = CertificateAuthority.Load(authorities.Pki(certificate.Authority));
-            var (missing, revocations) = (ServedNames.MissingIn(certificate, paths), RevocationsOf(certificate));
+            var missing = ServedNames.MissingIn(certificate, paths);
+            var revocations = RevocationsOf(certificate);
             // A node that was removed does not admit itself again.
             var isRevoked = certificate.Name != "kubelet.conf" && revocations.Covers(ClientCertificate.Of(current));
             if (onlyDue && !IsDue(current, ca) && missing.Count == 0 && !isRevoked)
@@ -95,7 +96,8 @@ public sealed class CertificateRenewal(HostPaths paths, HostPaths authorities, T
     {
         DateTimeOffset from = certificate.NotBefore,
             until = certificate.NotAfter;
-        var (now, year) = (time.GetUtcNow(), TimeSpan.FromDays(CertificateAuthority.CertificateDays));
+        var now = time.GetUtcNow();
+        var year = TimeSpan.FromDays(CertificateAuthority.CertificateDays);
         if (now < from || now >= until)
             return true;
         // If it ends with its CA, so would the next one.

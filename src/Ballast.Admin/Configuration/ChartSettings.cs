@@ -83,7 +83,8 @@ public sealed record ChartSettings(string Name, string Namespace, string Chart)
 
     private static string SourceIn(ConfigurationField entry, string folder)
     {
-        var (field, hasRepository) = (entry["chart"], entry["repo"].Text() is not null);
+        var field = entry["chart"];
+        var hasRepository = entry["repo"].Text() is not null;
         var text = field.Required("oci://registry.example.com/charts/shop, or ./charts/shop");
         if (hasRepository)
             field.Check(name =>

@@ -122,7 +122,8 @@ internal sealed class ClusterChecks(ConfigurationField document, ClusterConfigur
 
     private void Networks()
     {
-        var (pods, services) = (Ranges(cluster.PodSubnet), Ranges(cluster.ServiceSubnet));
+        var pods = Ranges(cluster.PodSubnet);
+        var services = Ranges(cluster.ServiceSubnet);
         var flags = cluster.ControllerManagerArguments;
         foreach (var range in pods.Where(_ => flags.LastOrDefault(flag => flag.Key == "allocate-node-cidrs").Value != "false"))
         {
@@ -194,10 +195,12 @@ internal sealed class ClusterChecks(ConfigurationField document, ClusterConfigur
 
     private static void Volumes(ConfigurationField list)
     {
-        var (names, paths) = (new HashSet<string?>(), new HashSet<string?>());
+        var names = new HashSet<string?>();
+        var paths = new HashSet<string?>();
         foreach (var volume in list.Items())
         {
-            var (host, mount) = (volume["hostPath"].Text()?.TrimEnd('/'), volume["mountPath"].Text()?.TrimEnd('/'));
+            var host = volume["hostPath"].Text()?.TrimEnd('/');
+            var mount = volume["mountPath"].Text()?.TrimEnd('/');
             volume["name"].Check(name => NameRules.DnsLabel(name));
             if (!names.Add(volume["name"].Text()))
                 volume["name"].Refuse("another volume has this name: choose a new one");

@@ -26,7 +26,9 @@ internal static partial class ClusterDocument
     /// <param name="port">Of an endpoint that names none.</param>
     public static ClusterConfiguration Read(ConfigurationField document, int port = ClusterConfiguration.DefaultPort)
     {
-        var (networking, local, defaults) = (document["networking"], document["etcd"]["local"], new ClusterConfiguration());
+        var networking = document["networking"];
+        var local = document["etcd"]["local"];
+        var defaults = new ClusterConfiguration();
         AcceptTheRest(document);
         return defaults.WithOwnSettings(document) with
         {

@@ -22,7 +22,10 @@ internal sealed class ClusterFileReader
 
     public ClusterFileReader(ConfigurationFile file, string folder, ClusterFileUse use, ComponentDocuments components)
     {
-        (_file, _folder, _use, _components) = (file, folder, use, components);
+        _file = file;
+        _folder = folder;
+        _use = use;
+        _components = components;
         _root = file.Documents.FirstOrDefault(document => !IsKubeadms(document)) ?? file.Absent();
         _kubeadm = new(file, file.Documents.Where(document => document != _root));
         _shared = _kubeadm.Own(ClusterDocument.Kind);
@@ -32,8 +35,10 @@ internal sealed class ClusterFileReader
     {
         if (_file.Documents.Count == 0)
             _root.Mistyped("the file is empty: ballast config example prints one to start from");
-        var (init, join) = (_kubeadm.Own(nameof(InitConfiguration)), _kubeadm.Own(nameof(JoinConfiguration)));
-        var (ofInit, ofJoin) = (HostDefaults.From(init, isInit: true, _folder), HostDefaults.From(join, isInit: false, _folder));
+        var init = _kubeadm.Own(nameof(InitConfiguration));
+        var join = _kubeadm.Own(nameof(JoinConfiguration));
+        var ofInit = HostDefaults.From(init, isInit: true, _folder);
+        var ofJoin = HostDefaults.From(join, isInit: false, _folder);
         var read = new ClusterFile
         {
             Name = _root["name"].Parsed(ClusterName.Check),
@@ -122,7 +127,8 @@ internal sealed class ClusterFileReader
             _shared["apiServer"]["extraArgs"].Refuse($"secure-port differs from localAPIEndpoint.bindPort, {port}: set only one");
         else if (port != ClusterConfiguration.DefaultPort)
             cluster = cluster.WithApiPort(port);
-        var (networks, networking) = (_root["networks"], _shared["networking"]);
+        var networks = _root["networks"];
+        var networking = _shared["networking"];
         var places = new ClusterPlaces(
             Either(_root["controlPlaneEndpoint"], _shared["controlPlaneEndpoint"]),
             Either(networks["pods"], networking["podSubnet"]),

@@ -11,7 +11,8 @@ internal static class ClusterFileWriter
     {
         var cluster = file.Cluster;
         var kubeadms = YamlDocument.ParseAll((cluster with { Dns = DnsSettings.None, WireGuard = null }).Render())[0].Value!.AsObject();
-        var (endpoint, address) = (Take("controlPlaneEndpoint"), Take("virtualAddress"));
+        var endpoint = Take("controlPlaneEndpoint");
+        var address = Take("virtualAddress");
         (string Key, JsonNode? Value)[] own =
         [
             ("name", ClusterName.IsValid(cluster.ClusterName) ? Take("clusterName") : null),

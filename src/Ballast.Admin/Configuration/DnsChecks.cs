@@ -8,7 +8,8 @@ internal static class DnsChecks
     /// <summary>Each with the field below <c>dns</c> that has it.</summary>
     public static IEnumerable<(string Field, string Problem)> Problems(ClusterConfiguration cluster)
     {
-        var (dns, domain) = (cluster.Dns, cluster.DnsDomain);
+        var dns = cluster.Dns;
+        var domain = cluster.DnsDomain;
         var loop = $"{cluster.DnsAddress} is the cluster's own DNS, so queries would go round in a loop: name a server outside it";
         if (dns.Forwarders.Any(server => server.Address.Equals(cluster.DnsAddress)))
             yield return ("forwarders", loop);

@@ -27,7 +27,8 @@ internal static class EtcdOverrideChecks
     {
         if (ProblemOf(ValueIn(wanted)) is { } problem)
             throw new ClusterException(problem, 2);
-        var (before, after) = (LeaseServers(current), LeaseServers(wanted));
+        var before = LeaseServers(current);
+        var after = LeaseServers(wanted);
         if (before.Count + after.Count > 0 && !before.Overlaps(after))
             throw new ClusterException(
                 $"{Flag} cannot move the Leases of an existing cluster: during the rollout, its API servers would elect two leaders",

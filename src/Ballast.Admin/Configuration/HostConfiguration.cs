@@ -108,7 +108,8 @@ public sealed record HostConfiguration
         taint["key"].Check(NameRules.QualifiedName);
         taint["value"].Check(NameRules.LabelValue);
         taint["timeAdded"].Ignore("the time is that of the registration");
-        var (key, effect) = (taint["key"].Required("dedicated"), taint["effect"].Required("NoSchedule"));
+        var key = taint["key"].Required("dedicated");
+        var effect = taint["effect"].Required("NoSchedule");
         _ = taint["effect"].OneOf("NoSchedule", "PreferNoSchedule", "NoExecute");
         return $"{key}={taint["value"].Text()}:{effect}";
     }

@@ -18,7 +18,8 @@ internal sealed record HostDefaults
     public static HostDefaults From(ConfigurationField document, bool isInit, string folder)
     {
         const string Made = "tokens and keys are made for each run";
-        var (registration, endpoint) = (document["nodeRegistration"], (isInit ? document : document["controlPlane"])["localAPIEndpoint"]);
+        var registration = document["nodeRegistration"];
+        var endpoint = (isInit ? document : document["controlPlane"])["localAPIEndpoint"];
         registration["name"].Unsupported("each host has its own name in hosts");
         endpoint["advertiseAddress"].Unsupported("each host has its own address in hosts", "0.0.0.0");
         (isInit ? document : document["controlPlane"])["certificateKey"].Unsupported(Made);

@@ -28,7 +28,8 @@ public sealed record IngressSettings
     /// <returns>Null unless it is enabled.</returns>
     internal static IngressSettings? From(ConfigurationField ingress)
     {
-        var (defaults, isEnabled) = (new IngressSettings(), ingress["enabled"].Flag());
+        var defaults = new IngressSettings();
+        var isEnabled = ingress["enabled"].Flag();
         ingress["image"].Check(image => image.All(c => c is > ' ' and <= '~') ? [] : [$"should be like {defaults.Image}"]);
         foreach (var argument in ingress["extraArgs"].Items())
             argument.Check(text => text.StartsWith("--", StringComparison.Ordinal) ? [] : ["should be like --accesslog=true"]);

@@ -41,7 +41,8 @@ public sealed record InitConfiguration
     internal static InitConfiguration Read(ConfigurationFile source, ComponentDocuments components)
     {
         var file = new KubeadmFile(source);
-        var (init, shared) = (file.Own(nameof(InitConfiguration)), file.Own(ClusterDocument.Kind));
+        var init = file.Own(nameof(InitConfiguration));
+        var shared = file.Own(ClusterDocument.Kind);
         var host = HostConfiguration.From(init, init["localAPIEndpoint"]);
         var cluster = ClusterDocument.Read(shared, host.BindPort ?? ClusterConfiguration.DefaultPort);
         new ClusterChecks(shared, cluster).Run();

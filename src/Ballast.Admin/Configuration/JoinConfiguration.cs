@@ -59,8 +59,10 @@ public sealed record JoinConfiguration
     {
         var file = new KubeadmFile(source);
         var join = file.Own(nameof(JoinConfiguration));
-        var (discovery, controlPlane) = (join["discovery"], join["controlPlane"]);
-        var (bootstrap, tlsToken) = (discovery["bootstrapToken"], discovery["tlsBootstrapToken"].Parsed(BootstrapToken.Parse)?.Text);
+        var discovery = join["discovery"];
+        var controlPlane = join["controlPlane"];
+        var bootstrap = discovery["bootstrapToken"];
+        var tlsToken = discovery["tlsBootstrapToken"].Parsed(BootstrapToken.Parse)?.Text;
         var token = bootstrap["token"].Parsed(BootstrapToken.Parse)?.Text;
         var (cluster, fileToken) = discovery["file"].IsSet ? DiscoveryFile(discovery, hasToken: tlsToken is not null) : default;
         join["caCertPath"].Unsupported("the CA is kept in /etc/kubernetes/pki/ca.crt", "/etc/kubernetes/pki/ca.crt");

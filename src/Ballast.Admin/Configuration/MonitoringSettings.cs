@@ -28,7 +28,8 @@ public sealed record MonitoringSettings
                 monitoring.Ignore("on machines it needs a receiver, like monitoring: {alerts: {webhook: URL}}");
             return null;
         }
-        var (alerts, docs) = (monitoring["alerts"], monitoring["docsURL"]);
+        var alerts = monitoring["alerts"];
+        var docs = monitoring["docsURL"];
         var settings = new MonitoringSettings
         {
             Webhook = SecretUrl.From(alerts, "webhook", folder),

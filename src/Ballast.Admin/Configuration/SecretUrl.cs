@@ -28,7 +28,8 @@ public sealed partial class SecretUrl
 
     internal static SecretUrl? From(ConfigurationField parent, string key, string folder)
     {
-        var (text, file) = (In(parent[key]), parent[key + "File"].LocalPath(folder));
+        var text = In(parent[key]);
+        var file = parent[key + "File"].LocalPath(folder);
         if (text is not null && file is not null)
             parent[key + "File"].Refuse($"cannot be combined with {key}: remove one of the two");
         return (text ?? file) is null ? null : new(text, file);

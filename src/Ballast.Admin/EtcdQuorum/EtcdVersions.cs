@@ -32,7 +32,9 @@ public static class EtcdVersions
         if (members.Where(m => Parse(m.Version) is not null).MinBy(m => Parse(m.Version)) is not { } member)
             return null;
         var oldest = Parse(member.Version)!;
-        var (cluster, next, wanted) = (MinorOf(oldest), new Version(oldest.Major, oldest.Minor + 1), MinorOf(version));
+        var cluster = MinorOf(oldest);
+        var next = new Version(oldest.Major, oldest.Minor + 1);
+        var wanted = MinorOf(version);
         if (wanted < cluster)
             return ($"the cluster runs {cluster}, and takes no member of an older minor version", $"install etcd {cluster} on this host");
         if (wanted > next)

@@ -25,7 +25,9 @@ public sealed class MachineEtcd
 
     private MachineEtcd(Host host, ControlPlaneLayout layout, TimeProvider time)
     {
-        (_host, _layout, _time) = (host, layout, time);
+        _host = host;
+        _layout = layout;
+        _time = time;
         _hasApiServer = HostIdentity.IsControlPlane(host.Paths);
         if (!_hasApiServer && !host.Paths.RunsOnlyEtcd)
             throw new ClusterException($"{host.Name} is not a control plane: only control planes reach etcd", 2);

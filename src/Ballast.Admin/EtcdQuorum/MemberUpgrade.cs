@@ -19,7 +19,8 @@ internal sealed class MemberUpgrade(Func<EtcdClient> connect, Host host, TimePro
     {
         if (!File.Exists(host.Paths.Manifest("etcd")))
             return null;
-        var (installed, members) = (await InstalledEtcd.OnAsync(host, cancel), await MembersAsync(cancel));
+        var installed = await InstalledEtcd.OnAsync(host, cancel);
+        var members = await MembersAsync(cancel);
         var running = members.FirstOrDefault(IsOwn)?.Version;
         if (running == installed.Version)
             return null;

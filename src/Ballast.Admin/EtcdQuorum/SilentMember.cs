@@ -36,7 +36,8 @@ public sealed class SilentMember(EtcdClient etcd, ISteps steps, TimeProvider tim
     /// </summary>
     internal static async Task WaitOutHangsAsync(Func<Task<double>> bytesSent, TimeProvider time, CancellationToken cancel)
     {
-        var (sent, grew) = (await bytesSent(), false);
+        var sent = await bytesSent();
+        var grew = false;
         var start = time.GetTimestamp();
         var flowed = start;
         while (time.GetElapsedTime(flowed) < LongestHang && time.GetElapsedTime(start, flowed) < 2 * LongestHang)

@@ -75,7 +75,8 @@ internal static class WriteAheadLog
         using var input = new CodedInputStream(message ?? []);
         while (input.ReadTag() is not 0 and var tag)
         {
-            var (number, type) = (WireFormat.GetTagFieldNumber(tag), WireFormat.GetTagWireType(tag));
+            var number = WireFormat.GetTagFieldNumber(tag);
+            var type = WireFormat.GetTagWireType(tag);
             if (number >= fields.Length)
                 input.SkipLastField();
             else

@@ -18,7 +18,8 @@ internal static class MountPoints
     /// <summary>Without symbolic links, as the kernel lists mounts.</summary>
     public static string RealPath(string folder)
     {
-        var (full, existing) = (Path.GetFullPath(folder), Nearest(folder));
+        var full = Path.GetFullPath(folder);
+        var existing = Nearest(folder);
         return Path.GetFullPath(Path.GetRelativePath(existing, full), Libc.RealPath(existing, 0) ?? existing);
     }
 

@@ -22,7 +22,9 @@ internal sealed class MachineEtcdHosts : EtcdHosts
     public MachineEtcdHosts(IHostSet hostSet, LocalHost local, TimeProvider time)
         : base(hostSet, time)
     {
-        (_local, _host, _time) = (local, local.Host, time);
+        _local = local;
+        _host = local.Host;
+        _time = time;
         new MachineEtcd(_host, time).RefuseExternal(
             "its members run on their own hosts",
             $"for hosts of the role etcd, run the same command with -f cluster.yaml. Otherwise {ExternalEtcdHost.OwnersPart}"

@@ -35,7 +35,10 @@ internal sealed class DaemonWatch(HostPaths paths, string daemon, TimeProvider t
         // A child that has forked and not yet run its own program looks like its parent.
         var found = new HostProcesses(paths).List().Where(p => p.Component == daemon).MinBy(p => p.StartTicks);
         if (found?.Id != Process?.Id)
-            (_exits, _since) = (_exits + (Process is null ? 0 : 1), time.GetTimestamp());
+        {
+            _exits = _exits + (Process is null ? 0 : 1);
+            _since = time.GetTimestamp();
+        }
         Process = found;
         return _exits >= ExitsOfABrokenOne ? "keeps crashing"
             : found is null && time.GetElapsedTime(_since) > LongestAbsence ? "is not running"

@@ -21,7 +21,8 @@ public static partial class KubeletDaemon
         IEnumerable<KeyValuePair<string, string>> arguments
     )
     {
-        var (paths, further) = (host.Paths, arguments.ToList());
+        var paths = host.Paths;
+        var further = arguments.ToList();
         var containerd = new HostContainerd(paths);
         List<string> flags =
         [

@@ -159,7 +159,8 @@ public sealed class JobGate(Func<ApiClient> connect, string host, TimeProvider t
     /// <exception cref="JobDeferredException">It has to stop.</exception>
     private async Task WatchAsync(ApiClient api, Job job, Task running, CancellationToken lost, CancellationToken cancel)
     {
-        var (start, asked) = (time.GetTimestamp(), time.GetTimestamp());
+        var start = time.GetTimestamp();
+        var asked = time.GetTimestamp();
         while (await Task.WhenAny(running, Task.Delay(MemoryEvery, time, cancel)) != running)
         {
             cancel.ThrowIfCancellationRequested();

@@ -21,7 +21,8 @@ internal sealed class MemoryWatch(Func<long> spare, TimeProvider time)
     public void Admit(Job job)
     {
         var learnt = time.GetElapsedTime(_tooLittle.At) < RemembersFor ? _tooLittle.Bytes : 0;
-        var (need, free) = (Math.Max(job.Memory, learnt), spare());
+        var need = Math.Max(job.Memory, learnt);
+        var free = spare();
         _spare = (free, free);
         if (free < need + Reserve)
             throw new JobDeferredException(

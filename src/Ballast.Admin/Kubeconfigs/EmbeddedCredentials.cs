@@ -12,8 +12,12 @@ public sealed class EmbeddedCredentials
 {
     private readonly KubeconfigDocument _kubeconfig;
 
-    private EmbeddedCredentials(KubeconfigDocument kubeconfig, string caPem, KeyPair pair) =>
-        (_kubeconfig, CaPem, Pair) = (kubeconfig, caPem, pair);
+    private EmbeddedCredentials(KubeconfigDocument kubeconfig, string caPem, KeyPair pair)
+    {
+        _kubeconfig = kubeconfig;
+        CaPem = caPem;
+        Pair = pair;
+    }
 
     public string CaPem { get; }
 
@@ -25,7 +29,8 @@ public sealed class EmbeddedCredentials
     {
         var file = ConfigurationFile.Parse(ConfigurationFile.ReadText(path), path);
         var kubeconfig = new KubeconfigDocument(file);
-        var (cluster, user) = (Only(kubeconfig, "cluster"), Only(kubeconfig, "user"));
+        var cluster = Only(kubeconfig, "cluster");
+        var user = Only(kubeconfig, "user");
         var ca = cluster["certificate-authority-data"].Text() is null ? null : kubeconfig.Pem(cluster, "certificate-authority");
         var (certificate, key) = ca is null ? default : (kubeconfig.Pem(user, "client-certificate"), kubeconfig.Pem(user, "client-key"));
         file.Check(problems => new PkiException(problems));

@@ -130,7 +130,8 @@ public sealed partial class HostPatches
                 );
                 continue;
             }
-            var (text, type) = (ConfigurationFile.ReadText(path), TypeIn(name));
+            var text = ConfigurationFile.ReadText(path);
+            var type = TypeIn(name);
             if (type is not ("json" or "merge" or "strategic"))
                 refuse($"{path}: the type after + must be json, merge or strategic");
             try

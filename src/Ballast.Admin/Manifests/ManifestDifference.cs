@@ -16,8 +16,10 @@ public static class ManifestDifference
     /// <param name="kubeletProgram">What runs if a manifest names no program.</param>
     public static IReadOnlyList<HostChange> Changes(string current, string wanted, string? kubeletProgram)
     {
-        var (before, after) = (Parse(current), Parse(wanted));
-        var (program, next) = (ProgramOf(before) ?? kubeletProgram ?? "?", ProgramOf(after) ?? kubeletProgram ?? "?");
+        var before = Parse(current);
+        var after = Parse(wanted);
+        var program = ProgramOf(before) ?? kubeletProgram ?? "?";
+        var next = ProgramOf(after) ?? kubeletProgram ?? "?";
         List<HostChange> changes = program == next ? [] : [new(ChangeKind.Program, $"program {program} → {next}")];
         changes.AddRange(Flags(before, after));
         if (Image(before) != Image(after))
@@ -99,10 +101,12 @@ public static class ManifestDifference
 
     private static IEnumerable<HostChange> Flags(V1Pod before, V1Pod after)
     {
-        var (old, wanted) = (ByName(before), ByName(after));
+        var old = ByName(before);
+        var wanted = ByName(after);
         foreach (var name in old.Select(f => f.Key).Union(wanted.Select(f => f.Key)))
         {
-            var (was, becomes) = (Values(old, name), Values(wanted, name));
+            var was = Values(old, name);
+            var becomes = Values(wanted, name);
             if (was.SequenceEqual(becomes))
                 continue;
             var text =

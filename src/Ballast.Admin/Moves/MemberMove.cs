@@ -31,7 +31,8 @@ internal sealed class MemberMove(Host host, NewAddresses addresses, TimeProvider
     {
         if (EtcdDataFolders.HasData(folder))
             return;
-        var (manifest, partial) = (ManifestOn(_paths)!, Path.Combine(folder, "partial"));
+        var manifest = ManifestOn(_paths)!;
+        var partial = Path.Combine(folder, "partial");
         AtomicFile.Folder(folder);
         await CopyAsync(EtcdDataFolders.DataIn(manifest.DataDir), partial);
         if (manifest.WalDir is { } log)

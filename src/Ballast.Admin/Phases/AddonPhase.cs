@@ -67,7 +67,8 @@ public sealed class AddonPhase : IPhase
 
     private static async Task EnsureDnsAsync(PhaseContext context, CancellationToken cancel)
     {
-        var (cluster, image) = (context.Cluster, CoreDnsImage(context));
+        var cluster = context.Cluster;
+        var image = CoreDnsImage(context);
         if (image != cluster.Dns.CoreDnsImage)
             context.Steps.Warn("dns.coreDNS has no effect: the pods of this cluster are hollow");
         if (HasDns(context))

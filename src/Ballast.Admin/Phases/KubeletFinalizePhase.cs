@@ -20,7 +20,8 @@ internal sealed class KubeletFinalizePhase : IPhase
 
     public Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
-        var (file, certificate) = (context.Paths.Kubeconfig("kubelet.conf"), context.Paths.KubeletClientPair);
+        var file = context.Paths.Kubeconfig("kubelet.conf");
+        var certificate = context.Paths.KubeletClientPair;
         if (!File.Exists(file) || !File.Exists(certificate))
             return Task.FromResult("it has not renewed one yet");
         var text = File.ReadAllText(file);

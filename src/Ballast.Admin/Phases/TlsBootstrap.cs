@@ -9,7 +9,8 @@ internal sealed class TlsBootstrap(PhaseContext context)
 {
     public async Task RunAsync(CancellationToken cancel)
     {
-        var (cluster, token) = (context.Discovered!, context.JoinToken!);
+        var cluster = context.Discovered!;
+        var token = context.JoinToken!;
         using var api = TokenClient.Create(cluster, token);
         using var key = context.Cluster.KeyAlgorithm.NewKey();
         var pair = await new NodeCertificateRequest(api, context.Host.Name, context.Timeout, context.Time).RunAsync(key, cancel);

@@ -61,7 +61,8 @@ internal sealed class UploadConfigPhase : IPhase
     /// <summary>If it is lost and no file says it, this host's own kubelet has the settings that nodes which join should get.</summary>
     private static async Task UploadKubeletAsync(PhaseContext context, CancellationToken cancel)
     {
-        var (api, cluster) = (context.Admin, context.Cluster);
+        var api = context.Admin;
+        var cluster = context.Cluster;
         if (
             cluster.KubeletConfiguration is null
             && await SharedKubeletConfiguration.FindAsync(api, cancel) is null

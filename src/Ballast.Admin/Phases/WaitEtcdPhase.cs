@@ -17,7 +17,8 @@ public sealed class WaitEtcdPhase : IPhase
     public async Task<string> RunAsync(PhaseContext context, CancellationToken cancel)
     {
         using var etcd = ClusterEtcd.Connect([context.Host], context.Time);
-        var (poll, url) = (new Poll(PollEvery, context.Timeout, context.Time), ClusterEtcd.ClientUrlOf(context.Host));
+        var poll = new Poll(PollEvery, context.Timeout, context.Time);
+        var url = ClusterEtcd.ClientUrlOf(context.Host);
         return await poll.UntilAsync(async () => await EtcdMembership.AskAsync(etcd, url, cancel) is { Leader: not 0 }, cancel)
             ? url.OriginalString
             : throw new ClusterException($"the etcd of {context.Host.Name} has no leader {poll.Within}")

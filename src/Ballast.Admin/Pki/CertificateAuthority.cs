@@ -43,7 +43,8 @@ public sealed class CertificateAuthority : IDisposable
     /// <exception cref="PkiException">One of the two files is missing, or they cannot be read.</exception>
     public static CertificateAuthority LoadOrCreate(string path, string commonName, KeyAlgorithm algorithm, TimeProvider time)
     {
-        var (certificate, key) = (File.Exists(path + ".crt"), File.Exists(path + ".key"));
+        var certificate = File.Exists(path + ".crt");
+        var key = File.Exists(path + ".key");
         if (certificate && key)
             return Load(path);
         if (certificate != key)

@@ -10,7 +10,8 @@ internal sealed class AptUpdates(PackageManager apt, Action<string> say)
         // Otherwise a repository that does not answer is only a warning, and the machine seems up to date.
         await apt.OutputAsync(["update", "--option=APT::Update::Error-Mode=any"], cancel);
         var simulation = await SimulateAsync([], cancel);
-        var (offered, holds) = (UpdateLists.OfferedByApt(simulation), await MarkedAsync("showhold", cancel));
+        var offered = UpdateLists.OfferedByApt(simulation);
+        var holds = await MarkedAsync("showhold", cancel);
         var heldBack = offered.FindAll(update => update.IsUpgrade && !holds.Contains(update.Name));
         // Others may depend on the new versions.
         var updates = UpdateLists.OfApt(heldBack.Count > 0 ? await SimulateFixesAsync(heldBack, cancel) : simulation);

@@ -66,7 +66,8 @@ public sealed class MachinePackages(Action<string> say, string? archives = null)
         CancellationToken cancel
     )
     {
-        var (needed, problems) = (new List<string>(), new List<string>());
+        var needed = new List<string>();
+        var problems = new List<string>();
         foreach (var package in packages.Select(Package.Named))
         {
             var archive = files.FirstOrDefault(file => FileSystemName.MatchesSimpleExpression(package.Archive?.Pattern ?? "", file));

@@ -26,10 +26,8 @@ public sealed class MachineUpdates(Action<string> say, TimeProvider time)
     /// <summary>Why the machine needs a reboot for what is installed already; null if nothing says so.</summary>
     public string? RebootReason()
     {
-        var (booted, running) = (
-            time.GetUtcNow() - TimeSpan.FromMilliseconds(Environment.TickCount64),
-            File.ReadAllText("/proc/sys/kernel/osrelease").Trim()
-        );
+        var booted = time.GetUtcNow() - TimeSpan.FromMilliseconds(Environment.TickCount64);
+        var running = File.ReadAllText("/proc/sys/kernel/osrelease").Trim();
         var kernels = Directory.Exists("/lib/modules") ? new DirectoryInfo("/lib/modules").GetDirectories() : [];
         // Debian sets no flag for a kernel, unless unattended-upgrades is there. A new one's folder is made when it is installed.
         return Array.Find(RebootFlags, File.Exists)
@@ -66,7 +64,8 @@ public sealed class MachineUpdates(Action<string> say, TimeProvider time)
     /// <exception cref="ClusterException">The package manager has failed.</exception>
     public async Task InstallAsync(PendingUpdates pending, CancellationToken cancel)
     {
-        var (updates, held) = (pending.Updates.Where(update => update.From.Length > 0).ToList(), pending.HeldBack);
+        var updates = pending.Updates.Where(update => update.From.Length > 0).ToList();
+        var held = pending.HeldBack;
         if (updates.Count == 0)
             return;
         var names = updates.Select(update => update.Name);

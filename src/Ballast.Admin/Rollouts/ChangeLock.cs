@@ -42,7 +42,10 @@ public sealed class ChangeLock
     /// <param name="timeout">How long to wait for a live holder. Without a wait, a held lock is an error.</param>
     internal ChangeLock(ILeaderLock leaseLock, ISteps steps, TimeProvider time, TimeSpan timeout = default)
     {
-        (_lock, _steps, _time, _timeout) = (leaseLock, steps, time, timeout);
+        _lock = leaseLock;
+        _steps = steps;
+        _time = time;
+        _timeout = timeout;
         _fence = new(leaseLock.Description, leaseLock.Identity, () => _takenBy.Length == 0, _ => _refused.TrySetResult());
     }
 
@@ -164,7 +167,8 @@ public sealed class ChangeLock
             {
                 if (_time.GetElapsedTime(start) < _timeout)
                 {
-                    (seen, seenAt) = (record, _time.GetTimestamp());
+                    seen = record;
+                    seenAt = _time.GetTimestamp();
                     if (!told)
                         _steps.Warn($"{Called(record)} is changing a host: waiting for up to {_timeout.TotalSeconds:0} s");
                     told = true;
@@ -181,7 +185,8 @@ public sealed class ChangeLock
             }
             if (seen is null)
             {
-                (seen, seenAt) = (record, _time.GetTimestamp());
+                seen = record;
+                seenAt = _time.GetTimestamp();
                 _steps.Warn(
                     $"{Called(record)} holds the lock {_lock.Description}: checking whether it is still alive, for up to "
                         + $"{DurationOf(record).TotalSeconds:0} s"

@@ -21,7 +21,8 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
     /// <exception cref="ClusterException">One still fails after its timeout. The message names its objects.</exception>
     public async Task<string> WaitAsync(CancellationToken cancel)
     {
-        var (waited, stableFor) = (new TimeSpan[checks.Count], new TimeSpan[checks.Count]);
+        var waited = new TimeSpan[checks.Count];
+        var stableFor = new TimeSpan[checks.Count];
         for (var last = time.GetTimestamp(); ; await Task.Delay(PollEvery, time, cancel))
         {
             var failures = await FailuresAsync(cancel);
@@ -33,7 +34,8 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
                 if (failures[i] is null && stableFor[i] >= check.StableFor)
                     continue;
                 // The time that it waits for another check is not its own.
-                (isOpen, waited[i]) = (false, waited[i] + round);
+                isOpen = false;
+                waited[i] = waited[i] + round;
                 if (failures[i] is not { } failure)
                     continue;
                 if (waited[i] >= check.Timeout)

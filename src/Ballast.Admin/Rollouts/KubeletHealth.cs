@@ -26,7 +26,8 @@ internal sealed class KubeletHealth(Host host, ApiClient api, TimeProvider time)
         new DaemonWatch(host.Paths, "kubelet", time).GuardAsync(
             async token =>
             {
-                var (poll, network) = (new Poll(PollEvery, timeout, time), new Poll(PollEvery, networkTimeout, time));
+                var poll = new Poll(PollEvery, timeout, time);
+                var network = new Poll(PollEvery, networkTimeout, time);
                 while (true)
                 {
                     var (node, error) = await LookAsync(token);

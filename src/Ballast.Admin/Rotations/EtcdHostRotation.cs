@@ -30,7 +30,8 @@ public static class EtcdHostRotation
             && PemText.Blocks(await File.ReadAllTextAsync(paths.Pki($"{Authority}.crt"), cancel)) is [_]
         )
             return;
-        var (host, certificate) = (HostIdentity.Read(paths), keys.Authority(Authority).CertificatePem);
+        var host = HostIdentity.Read(paths);
+        var certificate = keys.Authority(Authority).CertificatePem;
         var id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(certificate)))[..16];
         var next = new NewAuthorities(id, new Dictionary<string, string> { [Authority] = certificate }, "");
         await new HostRotation(paths, next, keys, time).DistributeAsync(stage, cancel);

@@ -24,7 +24,8 @@ public sealed record RotationState(bool HasBegun, IReadOnlyList<RotationHost> Ho
         ApiFailures.TranslateAsync(async () =>
         {
             using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast");
-            var (record, folder) = (new RotationRecord(api), hostSet.First.CaRotation);
+            var record = new RotationRecord(api);
+            var folder = hostSet.First.CaRotation;
             var next = await record.FindAsync(cancel);
             var files =
                 next is not null && new CaRotationKeys(folder).Has(next)

@@ -26,8 +26,13 @@ public sealed class ContainerdKeeper
     private string? _settled;
     private string? _said;
 
-    internal ContainerdKeeper(HostPaths paths, IReadOnlyList<string> programFolders, TimeProvider time, ILogger logger) =>
-        (_processes, _installed, _time, _logger) = (new(paths), new(programFolders), time, logger);
+    internal ContainerdKeeper(HostPaths paths, IReadOnlyList<string> programFolders, TimeProvider time, ILogger logger)
+    {
+        _processes = new(paths);
+        _installed = new(programFolders);
+        _time = time;
+        _logger = logger;
+    }
 
     /// <summary>Null in a process that no host's daemon has started. Nothing might start containerd again there.</summary>
     public static ContainerdKeeper? OfThisHost(ComponentContext context) =>

@@ -42,8 +42,14 @@ public sealed class EtcdKeeper
     /// <summary>What a failure of this round means, for the log.</summary>
     private string _subject = "";
 
-    internal EtcdKeeper(HostPaths paths, TimeProvider time, ILogger logger) =>
-        (_paths, _time, _logger, _steps, _hashes) = (paths, time, logger, new(logger), new(time));
+    internal EtcdKeeper(HostPaths paths, TimeProvider time, ILogger logger)
+    {
+        _paths = paths;
+        _time = time;
+        _logger = logger;
+        _steps = new(logger);
+        _hashes = new(time);
+    }
 
     /// <summary>Null in a process that no host's daemon has started.</summary>
     public static EtcdKeeper? OfThisHost(ComponentContext context) =>
@@ -102,7 +108,8 @@ public sealed class EtcdKeeper
                 {
                     _subject = "etcd is not looked after";
                     pause = await RoundAsync(cancel);
-                    (said, failures) = ("", 0);
+                    said = "";
+                    failures = 0;
                 }
                 catch (Exception failed) when (!cancel.IsCancellationRequested)
                 {
@@ -195,7 +202,8 @@ public sealed class EtcdKeeper
     private async Task<MemberRecord> RecordAsync(EtcdClient own, MemberManifest manifest, EtcdStatus status, CancellationToken cancel)
     {
         var others = (await own.Members.ListAsync(cancel)).Where(m => m.Id != status.MemberId).SelectMany(m => m.ClientUrls.Take(1));
-        var (cluster, id) = (EtcdMembership.Text(status.ClusterId), EtcdMembership.Text(status.MemberId));
+        var cluster = EtcdMembership.Text(status.ClusterId);
+        var id = EtcdMembership.Text(status.MemberId);
         var mount = _mount ??= new DataDisk(manifest.DataDir).MountPoint;
         var record = new MemberRecord(cluster, id, manifest.DataDir, mount, [.. others.Order(StringComparer.Ordinal)]);
         record.KeepOn(_paths);
@@ -239,7 +247,9 @@ public sealed class EtcdKeeper
         {
             var etcd = new MachineEtcd(HostIdentity.Read(_paths), _time);
             _own?.Dispose();
-            (_own, _manifest, _relayedAs) = (etcd.IsExternal ? ClusterEtcd.Connect(etcd.Named, etcd.Tls, _time) : null, null, written);
+            _own = etcd.IsExternal ? ClusterEtcd.Connect(etcd.Named, etcd.Tls, _time) : null;
+            _manifest = null;
+            _relayedAs = written;
         }
         if (_own is null)
             return Idle;

@@ -44,12 +44,18 @@ internal sealed class HashCheck(TimeProvider time)
     {
         var hasAlarm = OtherMembers.IsCorruptAlarm(own);
         if (_hasRestarted || (hasAlarm && !_hadAlarm))
-            (_hasRestarted, _pause, _unsettled, Differing) = (false, TimeSpan.Zero, 0, 0);
+        {
+            _hasRestarted = false;
+            _pause = TimeSpan.Zero;
+            _unsettled = 0;
+            Differing = 0;
+        }
         _hadAlarm = hasAlarm;
         if (time.GetElapsedTime(_last) < _pause)
             return;
         // If the comparison fails, it counts as unknown.
-        (_last, _pause) = (time.GetTimestamp(), Retries.After(++_unsettled));
+        _last = time.GetTimestamp();
+        _pause = Retries.After(++_unsettled);
         var verdict = await compare();
         // One difference may be a compaction that is under way.
         for (var look = 1; verdict == HashVerdict.Differs && look < Looks; look++)
@@ -59,7 +65,10 @@ internal sealed class HashCheck(TimeProvider time)
         }
         Differing = verdict == HashVerdict.Differs ? own.MemberId : 0;
         if (verdict == HashVerdict.Differs || (verdict == HashVerdict.Same && !hasAlarm))
-            (_pause, _unsettled) = (Every, 0);
+        {
+            _pause = Every;
+            _unsettled = 0;
+        }
     }
 
     /// <param name="own">A client of the host's member alone.</param>

@@ -30,7 +30,8 @@ internal sealed class InstalledContainerd(IReadOnlyList<string> folders)
         if (await RunAsync(Find("dpkg-query"), query, cancel) is { } states && UpdateLists.Unfinished(states.Output) is [var first, ..])
             return $"the package {first}";
         // rpm and archives leave no such state.
-        var (daemon, shim) = (await VersionAsync(cancel), await VersionOfAsync(Find(Shim), "-v", cancel));
+        var daemon = await VersionAsync(cancel);
+        var shim = await VersionOfAsync(Find(Shim), "-v", cancel);
         if (daemon is null || shim is null)
             return $"{(daemon is null ? Daemon : Shim)} is missing, or does not run";
         if (daemon != shim)

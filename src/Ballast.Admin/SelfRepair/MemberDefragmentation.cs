@@ -48,7 +48,9 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
     /// <exception cref="ClusterException">It is due, but is not done now, for the reason in the message.</exception>
     public async Task RunAsync(EtcdClient own, EtcdStatus status, MemberManifest manifest, CancellationToken cancel)
     {
-        var (host, quota, apiServer) = (manifest.Host.Name, manifest.Quota, new ApiServerDrain(manifest.Host, time));
+        var host = manifest.Host.Name;
+        var quota = manifest.Quota;
+        var apiServer = new ApiServerDrain(manifest.Host, time);
         if (!IsDue(status.DatabaseSize, status.DatabaseSizeInUse, quota) || (_doneAt is { } at && time.GetElapsedTime(at) < AtMostEvery))
         {
             _dueSince = null;
@@ -56,7 +58,8 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
         }
         _dueSince ??= time.GetTimestamp();
         using var etcd = own.For((await own.Members.ListAsync(cancel)).SelectMany(m => m.ClientUrls).Select(url => new Uri(url)));
-        var (membership, id) = (new EtcdMembership(etcd, time), EtcdMembership.Text(status.MemberId));
+        var membership = new EtcdMembership(etcd, time);
+        var id = EtcdMembership.Text(status.MemberId);
         var members = await SpareAsync(membership, cancel);
         if (
             status.IsLeader

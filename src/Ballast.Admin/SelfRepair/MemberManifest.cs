@@ -18,7 +18,8 @@ internal sealed partial class MemberManifest
     /// <exception cref="ClusterException">It is not a manifest as Ballast writes it.</exception>
     public MemberManifest(string text, HostPaths paths)
     {
-        (Text, _pod) = (text, ManifestDifference.Parse(text, paths.Manifest("etcd")));
+        Text = text;
+        _pod = ManifestDifference.Parse(text, paths.Manifest("etcd"));
         Host =
             _pod.Spec.Containers[0].Image.StartsWith("ballast/etcd:", StringComparison.Ordinal)
             && Flag("name") is { } name

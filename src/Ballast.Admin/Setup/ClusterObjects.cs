@@ -131,7 +131,8 @@ public static class ClusterObjects
     /// <summary>A front load balancer requests its next certificate, and the controller manager issues that.</summary>
     public static async Task EnsureFrontRenewalRolesAsync(ApiClient client, CancellationToken cancel)
     {
-        var (access, issue) = (new ClusterAccess(client), Rule("certificates.k8s.io", "signers", "approve", "sign"));
+        var access = new ClusterAccess(client);
+        var issue = Rule("certificates.k8s.io", "signers", "approve", "sign");
         issue.ResourceNames = [Signer.LoadBalancer.Name];
         await access.AllowAsync(ClusterBinding.FrontSigner, [issue], cancel);
         await access.AllowAsync(
@@ -194,7 +195,8 @@ public static class ClusterObjects
     /// <summary>The components that heal the cluster keep its <see cref="RemediationLog"/>. Nodes only read whether it is paused.</summary>
     public static async Task EnsureRemediationRolesAsync(ApiClient client, CancellationToken cancel)
     {
-        var (access, ns) = (new ClusterAccess(client), RemediationLog.Namespace);
+        var access = new ClusterAccess(client);
+        var ns = RemediationLog.Namespace;
         Rbacv1Subject[] writers =
         [
             ClusterAccess.User("system:kube-controller-manager"),

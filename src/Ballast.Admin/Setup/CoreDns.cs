@@ -94,7 +94,8 @@ internal sealed class CoreDns(ApiClient admin, ISteps steps)
     /// <summary>Of a Deployment that exists only the image is changed, so its replicas and limits are the administrator's.</summary>
     public async Task EnsureAsync(ClusterConfiguration cluster, string image, CancellationToken cancel)
     {
-        var (access, deployments) = (new ClusterAccess(admin), admin.Resources<V1Deployment>());
+        var access = new ClusterAccess(admin);
+        var deployments = admin.Resources<V1Deployment>();
         var found = await deployments.FindAsync(Namespace, Name, cancel);
         if (found is not null && !IsOurs(found))
         {

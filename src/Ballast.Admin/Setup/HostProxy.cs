@@ -24,7 +24,8 @@ public static class HostProxy
     /// <param name="hasBalancer">False on a node of kubeadm.</param>
     public static StaticPod Pod(ClusterConfiguration cluster, Host host, bool hasBalancer = true)
     {
-        var (kubeconfig, address) = (host.Paths.Kubeconfig("kubelet.conf"), host.Address.ToString());
+        var kubeconfig = host.Paths.Kubeconfig("kubelet.conf");
+        var address = host.Address.ToString();
         List<string> command =
         [
             Component,

@@ -24,7 +24,8 @@ public sealed class MissingBindings
 
     internal MissingBindings(IList<V1ClusterRole> roles, IEnumerable<string> bindings)
     {
-        (_roles, _bindings) = ([.. roles.Select(role => role.Name())], [.. bindings]);
+        _roles = [.. roles.Select(role => role.Name())];
+        _bindings = [.. bindings];
         var ours = ClusterBinding.All.Where(binding => _roles.Contains(binding.ComesWith) && !_bindings.Contains(binding.Name)).ToList();
         var isAccident = ours.Count(binding => !binding.IsOptional) > 1;
         // The optional ones are restored first, so that a second run still knows of the accident.

@@ -54,10 +54,8 @@ public static class Quarantine
     public static async Task BeginAsync(ApiClient api, CancellationToken cancel)
     {
         await RemediationLog.ChangeAsync(api, log => log with { Pause = new(null, Reason) }, cancel);
-        var (policy, binding) = (
-            Of(V1ValidatingAdmissionPolicy.KubeKind, Policy),
-            Of(V1ValidatingAdmissionPolicyBinding.KubeKind, Binding)
-        );
+        var policy = Of(V1ValidatingAdmissionPolicy.KubeKind, Policy);
+        var binding = Of(V1ValidatingAdmissionPolicyBinding.KubeKind, Binding);
         await Retry.IdempotentAsync(
             () => api.Resources<V1ValidatingAdmissionPolicy>().ApplyAsync(null, Name, policy, "ballast", dryRun: false, cancel),
             cancel
@@ -71,7 +69,8 @@ public static class Quarantine
     /// <summary>Ends any pause. That goes last, so that <c>status</c> shows a quarantine while anything is left of it.</summary>
     public static async Task ResumeAsync(ApiClient api, CancellationToken cancel)
     {
-        var (policies, bindings) = (api.Resources<V1ValidatingAdmissionPolicy>(), api.Resources<V1ValidatingAdmissionPolicyBinding>());
+        var policies = api.Resources<V1ValidatingAdmissionPolicy>();
+        var bindings = api.Resources<V1ValidatingAdmissionPolicyBinding>();
         if (await bindings.FindAsync(null, Name, cancel) is { } binding)
             await bindings.TryDeleteAsync(null, Name, binding.Uid(), cancel);
         if (await policies.FindAsync(null, Name, cancel) is { } policy)

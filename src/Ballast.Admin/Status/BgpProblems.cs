@@ -8,7 +8,8 @@ internal static class BgpProblems
 {
     public static async Task<IEnumerable<HostProblem>> OfAsync(string host, HostPaths paths, string flags, CancellationToken cancel)
     {
-        var (bird, log) = (new HostBird(paths), $"ballast logs {HostBird.Component}@{host}{flags}");
+        var bird = new HostBird(paths);
+        var log = $"ballast logs {HostBird.Component}@{host}{flags}";
         // The state of a host that is stopped or paused as a whole says enough.
         if (!bird.IsSetUp || new HostProcesses(paths).List().All(p => p.Paused || p.Component == HostProcesses.Watchdog))
             return [];

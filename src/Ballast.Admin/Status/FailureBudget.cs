@@ -123,7 +123,8 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
 
     private static PartBudget ApiServers(ClusterStatus status)
     {
-        var (members, ready) = (status.Hosts.Count(h => h.Role == "control-plane"), Serving(status).Count);
+        var members = status.Hosts.Count(h => h.Role == "control-plane");
+        var ready = Serving(status).Count;
         return new(
             "kube-apiserver",
             members,
@@ -135,7 +136,8 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
 
     private static PartBudget Candidates(ClusterStatus status, string name)
     {
-        var (members, running) = (status.Hosts.Count(h => h.Role == "control-plane"), status.Hosts.Count(h => h.Runs(name)));
+        var members = status.Hosts.Count(h => h.Role == "control-plane");
+        var running = status.Hosts.Count(h => h.Runs(name));
         var meaning = status.Leaders.FirstOrDefault(l => l.Lease == name)?.Holder switch
         {
             null => "its lease could not be read",
@@ -161,7 +163,8 @@ public sealed record FailureBudget(IReadOnlyList<PartBudget> Parts, IReadOnlyLis
 
     private static IEnumerable<PartBudget> Bgp(ClusterStatus status)
     {
-        var (members, healthy) = (status.Hosts.Count(h => h.Role == "control-plane"), Announcers(status).Count());
+        var members = status.Hosts.Count(h => h.Role == "control-plane");
+        var healthy = Announcers(status).Count();
         if (status.VirtualAddress is { Bgp: true })
             yield return new("BGP", members, healthy, Math.Max(0, healthy - 1), "one with its peerings up is enough for clients");
     }

@@ -25,7 +25,8 @@ internal sealed class HostsOfApi : IStatusSource
     /// <exception cref="ClusterException">It is not a control plane.</exception>
     public HostsOfApi(HostPaths paths, TimeProvider time)
     {
-        (_host, _time) = (HostIdentity.Read(paths), time);
+        _host = HostIdentity.Read(paths);
+        _time = time;
         if (CloneCheck.VerdictOn(paths) is { } verdict)
             throw new ClusterException(verdict) { Hint = ResetAdvice.For(paths) };
         if (!HostIdentity.IsControlPlane(paths))

@@ -92,7 +92,8 @@ internal static class LocalProblems
         if (!IsSupervised() || await new DaemonWatch(paths, daemon, time).SettleAsync(cancel) is not { } failure || !IsSupervised())
             return null;
         var log = new DaemonOutput(paths, daemon);
-        var (summary, error) = (NodeProblems.DaemonSummary(daemon, host, failure), await log.LastErrorAsync(cancel));
+        var summary = NodeProblems.DaemonSummary(daemon, host, failure);
+        var error = await log.LastErrorAsync(cancel);
         return daemon == HostContainerd.Component && error.StartsWith(DaemonOutput.InBolt, StringComparison.Ordinal)
             ? new(host, $"{summary}: its database is damaged, and a new one has no images", error, SetStoreAside(host, paths))
             : new(host, summary, error, log.Command);

@@ -32,7 +32,8 @@ public sealed record SharedKeys(string Host, TokenKeySet Tokens, EncryptionKeySt
             return null;
         try
         {
-            var (key, accepted) = (File.ReadAllText(paths.Pki("sa.key")), File.ReadAllText(paths.Pki("sa.pub")));
+            var key = File.ReadAllText(paths.Pki("sa.key"));
+            var accepted = File.ReadAllText(paths.Pki("sa.pub"));
             var isOwn = ClusterEtcd.EncryptionConfigOf(paths) is var file && (file is null || file == paths.Pki(EncryptionKeys.FileName));
             return new(
                 host,

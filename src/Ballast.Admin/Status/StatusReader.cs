@@ -23,7 +23,8 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
     /// <exception cref="ClusterException">Too little of the cluster responds to report a status.</exception>
     public async Task<ClusterStatus> ReadAsync(CancellationToken cancel)
     {
-        var (probes, now) = (new StatusProbes(time, cancel), time.GetUtcNow());
+        var probes = new StatusProbes(time, cancel);
+        var now = time.GetUtcNow();
         var asked = probes.RunAsync("the leader leases", AskApiAsync, (null, RemediationStatus.None, []));
         // If the API does not answer, the probe above says so.
         var clocks = new StatusProbes(time, cancel).RunAsync("", AskClocksAsync, []);

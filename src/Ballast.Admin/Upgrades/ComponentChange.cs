@@ -26,7 +26,8 @@ public sealed record ComponentChange(
     /// <summary>The DNS settings are in no host's files, so they get a row of their own if they change.</summary>
     internal static IEnumerable<ComponentChange> OfDns(DnsSettings current, DnsSettings wanted)
     {
-        var (before, after) = (current.ToJson(), wanted.ToJson());
+        var before = current.ToJson();
+        var after = wanted.ToJson();
         var changes =
             from name in before.Concat(after).Select(setting => setting.Key).Distinct()
             where !JsonNode.DeepEquals(before[name], after[name])

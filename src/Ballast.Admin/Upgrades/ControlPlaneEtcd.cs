@@ -60,7 +60,8 @@ public sealed partial class ControlPlaneEtcd(Host host, ISteps steps, TimeProvid
         if (!reach.IsExternal)
             throw new ClusterException($"the API server of {host.Name} still uses its own etcd member, so that is kept");
         using var etcd = await reach.ConnectAsync(cancel);
-        var (membership, local) = (new EtcdMembership(etcd, time), new LocalMember(host, time));
+        var membership = new EtcdMembership(etcd, time);
+        var local = new LocalMember(host, time);
         if ((await membership.AfterElectionAsync(cancel)).FirstOrDefault(m => m.PeerUrl == ClusterEtcd.PeerUrlOf(host)) is { } own)
             await membership.RemoveAsync(own.Id, cancel);
         await local.StopAsync(hint: null, cancel);

@@ -28,7 +28,8 @@ internal static class EncryptionChange
     /// <summary>The manifest that an API server can go back to, without losing what it has encrypted since.</summary>
     public static string WayBack(string former, string present)
     {
-        var (old, running) = (ManifestDifference.Parse(former), ManifestDifference.Parse(present));
+        var old = ManifestDifference.Parse(former);
+        var running = ManifestDifference.Parse(present);
         var file = ManifestDifference.FlagOf(running, Flag);
         if (CanRead(ManifestDifference.FlagOf(old, Flag), file))
             return former;

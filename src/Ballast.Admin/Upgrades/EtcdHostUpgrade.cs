@@ -37,7 +37,8 @@ public sealed class EtcdHostUpgrade(HostPaths paths, string program, ISteps step
     public async Task<bool> RunAsync(CancellationToken cancel)
     {
         using var held = HostLock.Take(paths);
-        var (host, target) = (HostIdentity.Read(paths), Target());
+        var host = HostIdentity.Read(paths);
+        var target = Target();
         var scope = await RolloutScope.OfEtcdHostAsync(host, time, cancel);
         var etcd = new EtcdUpgrade(scope, steps, time);
         await etcd.CheckAsync([host], cancel);

@@ -49,7 +49,8 @@ internal sealed record HostTarget(Host Host, Func<HostSpec> Spec, Daemon Daemon,
 
     private ComponentChange StaticPod(HostSpec spec, string component, IReadOnlyDictionary<(string, string), string> versions)
     {
-        var (current, wanted) = (spec.State.Manifests[component], new HostRenderer(spec).Manifest(component));
+        var current = spec.State.Manifests[component];
+        var wanted = new HostRenderer(spec).Manifest(component);
         // The image of etcd names no version: the host's own program runs.
         var known = versions.GetValueOrDefault((Host.Name, component), "");
         return new(

@@ -38,7 +38,9 @@ internal sealed record Comparison(FieldSet Changed, FieldSet Removed)
 
     private static (FieldSet?, FieldSet?) CompareMaps(JsonObject old, JsonObject value, Schema schema, FieldSet? unwanted)
     {
-        var (changed, removed, kept) = (new Branch(), new Branch(), 0);
+        var changed = new Branch();
+        var removed = new Branch();
+        var kept = 0;
         for (var i = 0; i < value.Count; i++)
         {
             var (name, after) = value.GetAt(i);
@@ -66,11 +68,13 @@ internal sealed record Comparison(FieldSet Changed, FieldSet Removed)
 
     private static (FieldSet?, FieldSet?) CompareLists(JsonArray old, JsonArray value, Schema schema)
     {
-        var (changed, removed) = (new Branch(), new Branch());
+        var changed = new Branch();
+        var removed = new Branch();
         var items = schema.Items ?? Schema.Any;
         var before = Index(old, schema);
         var after = Index(value, schema);
-        var (oldTwins, newTwins) = (Twins(old, before.Count, schema), Twins(value, after.Count, schema));
+        var oldTwins = Twins(old, before.Count, schema);
+        var newTwins = Twins(value, after.Count, schema);
         foreach (var (step, item) in after)
         {
             if (!before.TryGetValue(step, out var was))

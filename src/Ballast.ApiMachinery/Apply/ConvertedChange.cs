@@ -67,7 +67,8 @@ public sealed class ConvertedChange
     {
         if (converter.SchemaOf(manager.ApiVersion) is not { } schema)
             return null;
-        var (entries, result) = (ManagedEntries.Read(live), TypedMerge.Merge(live, applied, schema));
+        var entries = ManagedEntries.Read(live);
+        var result = TypedMerge.Merge(live, applied, schema);
         if (entries.Remove(new(manager.Name, ManagerId.Apply, "", manager.Subresource), out var last))
         {
             var owned = entries

@@ -19,7 +19,8 @@ public sealed class FieldSet
 
     internal FieldSet(bool isMember, Dictionary<string, FieldSet> children)
     {
-        (IsMember, Steps) = (isMember, children);
+        IsMember = isMember;
+        Steps = children;
         CancellationScope.ThrowIfCanceled(); // every set operation passes through here
     }
 

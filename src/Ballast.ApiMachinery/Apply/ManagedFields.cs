@@ -92,7 +92,8 @@ public static class ManagedFields
     )
     {
         // Whoever may only write a status must not change who owns the spec.
-        var (sent, stored) = (manager.Subresource.Length > 0 ? null : ManagedEntries.TextOf(document), ManagedEntries.TextOf(old));
+        var sent = manager.Subresource.Length > 0 ? null : ManagedEntries.TextOf(document);
+        var stored = ManagedEntries.TextOf(old);
         var isReset = sent?.GetArrayLength() switch
         {
             0 => old is not null,

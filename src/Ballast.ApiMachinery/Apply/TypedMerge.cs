@@ -49,7 +49,8 @@ public static class TypedMerge
         var shared = new Queue<string>(right.Select(r => r.Step).Where(leftBy.ContainsKey));
         HashSet<string> merged = [];
         var result = new JsonArray();
-        var (l, r) = (0, 0);
+        var l = 0;
+        var r = 0;
         while (l < left.Length || r < right.Length)
         {
             if (

@@ -24,12 +24,14 @@ public sealed class JsonPath
     {
         try
         {
-            (path, error) = (Parse(text), null);
+            path = Parse(text);
+            error = null;
             return true;
         }
         catch (FormatException failure)
         {
-            (path, error) = (null, failure.Message);
+            path = null;
+            error = failure.Message;
             return false;
         }
     }

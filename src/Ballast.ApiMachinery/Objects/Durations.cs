@@ -36,7 +36,8 @@ public static partial class Durations
         for (var part = Part().Match(text); part.Success; part = part.NextMatch())
         {
             CancellationScope.ThrowIfCanceled();
-            var (number, name) = (part.Groups[1].Value, part.Groups[2].Value);
+            var number = part.Groups[1].Value;
+            var name = part.Groups[2].Value;
             var unit = Array
                 .Find(Units, u => u.Abbreviations.Contains(name) || name.StartsWith(u.Word, StringComparison.Ordinal))
                 .Nanoseconds;

@@ -25,7 +25,8 @@ public sealed record FieldChange(string Path, JsonNode? Before, JsonNode? After)
     /// <summary>As a diff. Of a file in a ConfigMap, only the lines from the first to the last that differ.</summary>
     public IEnumerable<string> Lines()
     {
-        var (old, now) = (Split(Before), Split(After));
+        var old = Split(Before);
+        var now = Split(After);
         if (old.Length <= 1 && now.Length <= 1)
             return [.. old.Select(value => $"- {Path}: {value}"), .. now.Select(value => $"+ {Path}: {value}")];
         var head = old.AsSpan().CommonPrefixLength(now);
@@ -52,7 +53,8 @@ public sealed record FieldChange(string Path, JsonNode? Before, JsonNode? After)
     {
         if (Bookkeeping.Contains(path))
             return;
-        var (old, now) = (PartsOf(before), PartsOf(after));
+        var old = PartsOf(before);
+        var now = PartsOf(after);
         if (old is not null && now is not null && old.Count + now.Count > 0 && (before is not JsonArray || KeepsOrder(old, now)))
         {
             foreach (var part in old.Keys.Union(now.Keys))

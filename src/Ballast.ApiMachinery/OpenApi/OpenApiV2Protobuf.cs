@@ -17,7 +17,8 @@ internal static class OpenApiV2Protobuf
     /// <summary>The pieces of a document with the version and title of <paramref name="frame"/>.</summary>
     public static IReadOnlyList<ReadOnlyMemory<byte>> Join(JsonObject frame, IReadOnlyList<byte[]> paths, IReadOnlyList<byte[]> definitions)
     {
-        var (head, middle) = (new WireWriter(), new WireWriter());
+        var head = new WireWriter();
+        var middle = new WireWriter();
         head.Text(1, frame.StringAt("swagger"));
         head.Message(2, Info(frame["info"]!.AsObject()));
         head.Header(8, paths.Sum(p => (long)p.Length));

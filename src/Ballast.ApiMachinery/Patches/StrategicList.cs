@@ -32,7 +32,8 @@ internal static class StrategicList
     /// </summary>
     public static JsonArray Order(JsonArray merged, JsonArray order, JsonArray before, string? mergeKey)
     {
-        var (asked, stood) = (Positions(order, mergeKey), Positions(before, mergeKey));
+        var asked = Positions(order, mergeKey);
+        var stood = Positions(before, mergeKey);
         var items = merged
             .Select(i => Identity(i, mergeKey))
             .Select(
@@ -44,7 +45,8 @@ internal static class StrategicList
         var first = items.Where(i => i.Asked < int.MaxValue).OrderBy(i => i.Asked).ToArray();
         var others = items.Where(i => i.Asked == int.MaxValue).OrderBy(i => i.Stood).ToArray();
         var result = new JsonArray();
-        var (o, f) = (0, 0);
+        var o = 0;
+        var f = 0;
         while (o < others.Length || f < first.Length)
         {
             // Items that were not in the original list go after the explicitly ordered ones.

@@ -103,7 +103,8 @@ internal sealed class MessageDecoder(ValueCount? count)
         if (bytes.IsEmpty)
             return null;
         // Upstream stores times beyond the year 9999, for example after a huge grace period. The object must still be readable.
-        var (first, last) = (DateTimeOffset.MinValue.ToUnixTimeSeconds(), DateTimeOffset.MaxValue.ToUnixTimeSeconds());
+        var first = DateTimeOffset.MinValue.ToUnixTimeSeconds();
+        var last = DateTimeOffset.MaxValue.ToUnixTimeSeconds();
         var seconds = Math.Clamp(WireReader.IntegerAt(bytes, 1), first, last);
         var nanoseconds = Math.Clamp(WireReader.IntegerAt(bytes, 2), 0, 999_999_999);
         return format(DateTimeOffset.FromUnixTimeSeconds(seconds).AddTicks(nanoseconds / TimeSpan.NanosecondsPerTick));

@@ -20,8 +20,12 @@ public sealed class ProtobufKind
     private readonly byte[] _envelope;
     private readonly byte[] _listEnvelope;
 
-    private ProtobufKind(GroupVersionKind kind, MessageType type) =>
-        (_type, _envelope, _listEnvelope) = (type, EnvelopeStart(kind), EnvelopeStart(kind with { Kind = kind.Kind + "List" }));
+    private ProtobufKind(GroupVersionKind kind, MessageType type)
+    {
+        _type = type;
+        _envelope = EnvelopeStart(kind);
+        _listEnvelope = EnvelopeStart(kind with { Kind = kind.Kind + "List" });
+    }
 
     /// <summary>The kind that errors have.</summary>
     public static ProtobufKind Status => Find(new("", "v1", "Status"))!;

@@ -57,7 +57,8 @@ public static class ProtobufObject
 
     private static GroupVersionKind KindOf(ReadOnlySpan<byte> json)
     {
-        var (apiVersion, kind) = ("", "");
+        var apiVersion = "";
+        var kind = "";
         var reader = new Utf8JsonReader(json, JsonText.StoredReader);
         reader.Read();
         while ((apiVersion.Length == 0 || kind.Length == 0) && reader.Read() && reader.TokenType == JsonTokenType.PropertyName)

@@ -56,7 +56,9 @@ public sealed class TypedForm
         if (type.Name == "core.v1.PersistentVolumeClaim")
             (message["kind"], message["apiVersion"]) = ("PersistentVolumeClaim", "v1");
 
-        var (isInForm, previous, alwaysWritten) = (true, -1, 0);
+        var isInForm = true;
+        var previous = -1;
+        var alwaysWritten = 0;
         for (var i = 0; i < message.Count; i++)
         {
             var (name, value) = message.GetAt(i);

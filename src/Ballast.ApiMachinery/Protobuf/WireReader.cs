@@ -37,7 +37,8 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         if (_rest.IsEmpty)
             return false;
         var tag = ReadVarint();
-        (Number, WireType) = ((int)(tag >> 3), (int)(tag & 7));
+        Number = (int)(tag >> 3);
+        WireType = (int)(tag & 7);
         return Number > 0 ? true : throw new FormatException("protobuf: illegal tag 0");
     }
 

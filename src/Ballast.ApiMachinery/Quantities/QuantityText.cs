@@ -134,7 +134,8 @@ internal static class QuantityText
 
     private static bool TryReadSuffix(ReadOnlySpan<char> suffix, out QuantityFormat format, out int exponent)
     {
-        (format, exponent) = (QuantityFormat.DecimalSI, 0);
+        format = QuantityFormat.DecimalSI;
+        exponent = 0;
         for (var i = 0; i < DecimalSuffixes.Length; i++)
         {
             if (!suffix.SequenceEqual(DecimalSuffixes[i]))
@@ -146,7 +147,8 @@ internal static class QuantityText
         {
             if (!suffix.SequenceEqual(BinarySuffixes[i]))
                 continue;
-            (format, exponent) = (QuantityFormat.BinarySI, i * 10);
+            format = QuantityFormat.BinarySI;
+            exponent = i * 10;
             return true;
         }
         if (suffix is not ['e' or 'E', _, ..])

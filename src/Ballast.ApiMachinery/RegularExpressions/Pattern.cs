@@ -18,7 +18,8 @@ public sealed class Pattern
     /// <summary>The matches from left to right. As in Go, an empty match right after another match does not count.</summary>
     public IEnumerable<string> Matches(string text)
     {
-        var (from, previousEnd) = (0, -1);
+        var from = 0;
+        var previousEnd = -1;
         while (from <= text.Length && Search.Find(_program, text, from, anyMatch: false) is var (start, end))
         {
             if (end > previousEnd)

@@ -61,7 +61,9 @@ internal sealed class Re2
     {
         if (++_depth > MaxDepth)
             throw new FormatException("expression nests too deeply");
-        var (repeats, start, exits) = (1, _program.Count, new List<int>());
+        var repeats = 1;
+        var start = _program.Count;
+        var exits = new List<int>();
         while (!AtEnd && Current != ')')
         {
             if (Current != '|')
@@ -84,7 +86,9 @@ internal sealed class Re2
 
     private int ReadRepeated()
     {
-        var (start, sizeBefore, isGroup) = (_program.Count, _size++, Current == '(');
+        var start = _program.Count;
+        var sizeBefore = _size++;
+        var isGroup = Current == '(';
         if (IsRepetition(_at, out _, out _, out var misplaced))
             throw new FormatException($"missing argument to repetition operator: `{_pattern[_at..misplaced]}`");
         var repeats = 1;
@@ -118,7 +122,8 @@ internal sealed class Re2
     /// <summary>Repeats the instructions from <paramref name="start"/> on: <c>x{1,3}</c> is <c>x(x(x)?)?</c>.</summary>
     private void Repeat(int start, int min, int? max, bool isLazy)
     {
-        var (length, copies) = (_program.Count - start, max ?? Math.Max(1, min));
+        var length = _program.Count - start;
+        var copies = max ?? Math.Max(1, min);
         Charge(CostOfInstruction * (length + 1L) * (copies + 1));
         var (enter, again) = isLazy ? (Operation.ForkJump, Operation.ForkNext) : (Operation.ForkNext, Operation.ForkJump);
         var end = start + (copies * length) + (copies - min) + (max is null ? 1 : 0);
@@ -136,7 +141,9 @@ internal sealed class Re2
 
     private bool IsRepetition(int at, out int min, out int? max, out int end)
     {
-        (min, max, end) = (0, null, at + 1);
+        min = 0;
+        max = null;
+        end = at + 1;
         switch (at < _pattern.Length ? _pattern[at] : '\0')
         {
             case '*':

@@ -27,7 +27,8 @@ internal ref struct Search
     private Search(Instruction[] program, string text, Span<int> memory)
     {
         var size = program.Length + 1;
-        (_program, _text) = (program, text);
+        _program = program;
+        _text = text;
         _current = new(memory, size);
         _next = new(memory[(3 * size)..], size);
         _pending = memory[(6 * size)..];
@@ -147,7 +148,8 @@ internal ref struct Search
             var position = _positions[instruction];
             if ((uint)position < Count && _instructions[position] == instruction)
                 return false;
-            (_instructions[Count], _starts[Count]) = (instruction, start);
+            _instructions[Count] = instruction;
+            _starts[Count] = start;
             _positions[instruction] = Count++;
             return true;
         }

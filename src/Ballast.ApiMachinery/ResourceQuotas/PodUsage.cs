@@ -53,7 +53,8 @@ public static class PodUsage
     )
     {
         // Each container touches only its own resources: a pod can have thousands of both.
-        var (running, initial) = (new Dictionary<string, Quantity>(), new Dictionary<string, Quantity>());
+        var running = new Dictionary<string, Quantity>();
+        var initial = new Dictionary<string, Quantity>();
         var inits = pod.Spec.InitContainers ?? [];
         var statuses = (pod.Status?.InitContainerStatuses ?? []).Concat(pod.Status?.ContainerStatuses ?? []).ToLookup(s => s.Name);
         foreach (var (index, container) in inits.Concat(pod.Spec.Containers).Index())

@@ -37,7 +37,8 @@ public static class ConversionErrors
 
     private static string? ScalarError(JsonNode node, Schema schema)
     {
-        var (from, to) = (GoKind(node), GoTarget(schema));
+        var from = GoKind(node);
+        var to = GoTarget(schema);
         var fits = (from, to) switch
         {
             ("string", "string") or ("bool", "bool") or ("int64", "int64" or "float64") or ("float64", "float64") => true,

@@ -10,8 +10,13 @@ internal sealed class DocumentPath
     private readonly Func<string>? _item;
     private readonly int _index;
 
-    private DocumentPath(DocumentPath? parent, string? field, Func<string>? item, int index) =>
-        (_parent, _field, _item, _index) = (parent, field, item, index);
+    private DocumentPath(DocumentPath? parent, string? field, Func<string>? item, int index)
+    {
+        _parent = parent;
+        _field = field;
+        _item = item;
+        _index = index;
+    }
 
     public static DocumentPath Root { get; } = new(null, null, null, 0);
 

@@ -11,7 +11,8 @@ internal static class YamlMistakes
     /// <param name="message">Its own words.</param>
     public static YamlSyntaxException Explain(string text, long line, long reached, string message)
     {
-        var (number, blockIndent) = (0L, int.MaxValue);
+        var number = 0L;
+        var blockIndent = int.MaxValue;
         var open = new Stack<(char Bracket, long Line)>();
         foreach (var row in text.AsSpan().EnumerateLines())
         {
@@ -45,7 +46,8 @@ internal static class YamlMistakes
 
     private static void FollowBrackets(ReadOnlySpan<char> row, long number, Stack<(char Bracket, long Line)> open)
     {
-        var (quote, startsValue) = ('\0', true);
+        var quote = '\0';
+        var startsValue = true;
         for (var i = 0; i < row.Length; i++)
         {
             var c = row[i];

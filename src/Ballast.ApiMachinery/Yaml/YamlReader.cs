@@ -31,7 +31,8 @@ internal sealed class YamlReader
     /// <param name="keepsSources">False for request bodies, whose errors name no lines of fields.</param>
     public YamlReader(string text, bool keepsSources)
     {
-        (_text, _keepsSources) = (text.TrimStart('\uFEFF'), keepsSources);
+        _text = text.TrimStart('\uFEFF');
+        _keepsSources = keepsSources;
         _scanner = new(new StringReader(_text));
         _parser = new(_scanner);
     }
@@ -123,7 +124,8 @@ internal sealed class YamlReader
         List<(Node From, long Line)> merged = [];
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
-            var (line, first) = (Line, (int)_parser.Current!.Start.Index);
+            var line = Line;
+            var first = (int)_parser.Current!.Start.Index;
             var isPlain = _parser.Current is Scalar { Style: ScalarStyle.Plain };
             var key = Key(ReadValue(depth + 1).Value, line);
             Range? span = _parser.Current is Scalar scalar ? first..(int)scalar.End.Index : null;

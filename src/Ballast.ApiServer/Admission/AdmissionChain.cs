@@ -36,7 +36,8 @@ public sealed class AdmissionChain(IReadOnlyList<IAdmissionPlugin> plugins) : IW
 
         public async ValueTask RunAsync(AdmissionAttributes attributes, CancellationToken cancel)
         {
-            var (operation, started) = (attributes.Operation, Stopwatch.GetTimestamp());
+            var operation = attributes.Operation;
+            var started = Stopwatch.GetTimestamp();
             var previous = started;
             foreach (var (plugin, call, timer) in plugins)
             {

@@ -27,7 +27,8 @@ public sealed class AdmissionConfiguration
     /// <exception cref="UsageException">The file, or one that it names, cannot be used.</exception>
     public AdmissionConfiguration(string path, ComponentContext context)
     {
-        (_file, Context) = (new("admission-control-config-file", path), context);
+        _file = new("admission-control-config-file", path);
+        Context = context;
         _unread = path.Length == 0 ? [] : _file.Load(text => _file.Parse(text, Plugins, context));
     }
 

@@ -71,7 +71,8 @@ internal sealed class RbacEscalation(IAuthorizer authorizer, IRuleResolver rules
         )
             return;
         var role = binding["roleRef"] as JsonObject ?? [];
-        var (kind, name) = (role.StringAt("kind") ?? "", role.StringAt("name") ?? "");
+        var kind = role.StringAt("kind") ?? "";
+        var name = role.StringAt("name") ?? "";
         var ns = attributes.Request.Namespace;
         var resource = kind == "Role" ? "roles" : "clusterroles";
         if (await MayAsync(attributes, "bind", resource, ns, name, cancel))

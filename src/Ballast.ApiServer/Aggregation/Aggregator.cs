@@ -116,7 +116,8 @@ internal sealed class Aggregator(
     /// </summary>
     private async Task<bool> TryReportAsync(RemoteApiService remote, string reason, string message, CancellationToken cancel)
     {
-        var (document, status) = (remote.Document.DeepClone().AsObject(), remote.IsAvailable ? "True" : "False");
+        var document = remote.Document.DeepClone().AsObject();
+        var status = remote.IsAvailable ? "True" : "False";
         if (document.Condition("Available") is var stored && (stored.Text("status"), stored.Text("reason")) == (status, reason))
             return true;
         CustomResourceConditions.Set(document, "Available", status, reason, message, time.GetUtcNow());

@@ -29,7 +29,10 @@ internal sealed class AuditBackend : IAsyncDisposable
 
     public AuditBackend(string name, AuditSink sink, AuditDelivery options, ComponentContext context)
     {
-        (_name, _sink, Options, _time) = (name, sink, options, context.Time);
+        _name = name;
+        _sink = sink;
+        Options = options;
+        _time = context.Time;
         _log = context.Logs.CreateLogger("Audit");
         _complaints = new(perSecond: 0.1, burst: 1, _time);
         _streak = new($"write to the audit {name}", _time);
@@ -72,7 +75,8 @@ internal sealed class AuditBackend : IAsyncDisposable
     private async Task<List<byte[]>> NextBatchAsync()
     {
         using var waited = new CancellationTokenSource(Options.MaxWait, _time);
-        var (batch, bytes) = (new List<byte[]>(), 0L);
+        var batch = new List<byte[]>();
+        var bytes = 0L;
         try
         {
             while (batch.Count < Options.MaxBatchSize && (_buffer.Reader.Count > 0 || await _buffer.Reader.WaitToReadAsync(waited.Token)))

@@ -20,7 +20,9 @@ internal sealed class AuditLog : IAsyncDisposable
     /// <exception cref="UsageException">The file cannot be written.</exception>
     public AuditLog(string path, LogRotation rotation, ComponentContext context)
     {
-        (_path, _rotation, _context) = (Path.GetFullPath(path), rotation, context);
+        _path = Path.GetFullPath(path);
+        _rotation = rotation;
+        _context = context;
         try
         {
             _file = path is "-" or "/dev/stdout" ? Console.OpenStandardOutput() : Open();

@@ -37,7 +37,11 @@ internal sealed class AuditedRequest
         TimeProvider time
     )
     {
-        (_request, _user, _rule, _backends, _time) = (request, user, rule, backends, time);
+        _request = request;
+        _user = user;
+        _rule = rule;
+        _backends = backends;
+        _time = time;
         // Read now, because the answer of a proxied pod can overwrite the header.
         _id = request.Http.Response.Headers["Audit-Id"].ToString();
         _received = time.GetUtcNow() - time.GetElapsedTime(started);

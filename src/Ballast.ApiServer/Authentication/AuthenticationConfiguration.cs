@@ -19,7 +19,8 @@ internal sealed record AuthenticationConfiguration(AnonymousConfiguration? Anony
 
     private static void Check(Field root, AuthenticationOptions flags)
     {
-        var (jwt, anonymous) = (root["jwt"], root["anonymous"]);
+        var jwt = root["jwt"];
+        var anonymous = root["anonymous"];
         JwtValidation.Check(jwt, flags.ServiceAccounts.Issuers);
         if (!jwt.IsEmpty && flags.External.Oidc is not null)
             jwt.Forbidden("cannot be combined with the --oidc-* flags");

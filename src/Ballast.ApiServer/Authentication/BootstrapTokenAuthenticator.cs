@@ -21,7 +21,8 @@ public sealed partial class BootstrapTokenAuthenticator(IResourceCatalog catalog
         var parts = Token().Match(token);
         if (!parts.Success)
             return null;
-        var (id, secretPart) = (parts.Groups["id"].Value, parts.Groups["secret"].Value);
+        var id = parts.Groups["id"].Value;
+        var secretPart = parts.Groups["secret"].Value;
         var store = catalog.Find(new GroupResource("", "secrets"));
         if (
             store is null

@@ -23,7 +23,8 @@ internal sealed class ConfiguredAuthentication : ITokenAuthenticator
     /// <exception cref="UsageException">The configuration file is wrong.</exception>
     public ConfiguredAuthentication(AuthenticationOptions options, ComponentContext context)
     {
-        (_options, _context) = (options, context);
+        _options = options;
+        _context = context;
         _complaints = new(perSecond: 1, burst: 10, context.Time);
         if (options.External.Oidc is { } oidc)
             _ofFlags = new(oidc, options.External.OidcSigningAlgorithms, new(oidc.Issuer, context), context.Time);

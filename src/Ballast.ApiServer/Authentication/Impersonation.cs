@@ -50,11 +50,9 @@ public sealed class Impersonation(IAuthorizer authorizer)
 
     private static UserInfo? Read(IHeaderDictionary headers)
     {
-        var (name, groups, uid) = (
-            headers["Impersonate-User"].ToString(),
-            headers["Impersonate-Group"],
-            headers["Impersonate-Uid"].ToString()
-        );
+        var name = headers["Impersonate-User"].ToString();
+        var groups = headers["Impersonate-Group"];
+        var uid = headers["Impersonate-Uid"].ToString();
         var extra = HeaderExtra.Read(headers, ["Impersonate-Extra-"]);
         if (name.Length > 0)
             return new(name, [.. groups.OfType<string>()]) { Uid = uid, Extra = extra };

@@ -48,7 +48,9 @@ public sealed class ServerAuthentication
     public ServerAuthentication(AuthenticationOptions options, IResourceCatalog catalog, TimeProvider time, ILoggerFactory logs)
     {
         var log = logs.CreateLogger("Authentication");
-        (_options, _catalog, _time) = (options, catalog, time);
+        _options = options;
+        _catalog = catalog;
+        _time = time;
         OldKeyUses = new(options.ServiceAccounts.Signing.Kid, time);
         Certificates = options.ClientCaFile is { } clients ? new(new CertificateAuthorities(clients, time, log), time, log) : null;
         List<ITokenAuthenticator> kinds =

@@ -40,7 +40,8 @@ internal sealed record AuthorizationConfiguration(IReadOnlyList<AuthorizerSettin
         HashSet<string> seen = [];
         foreach (var authorizer in root["authorizers"].Items)
         {
-            var (type, webhook) = (authorizer["type"], authorizer["webhook"]);
+            var type = authorizer["type"];
+            var webhook = authorizer["webhook"];
             type.RequiredOneOf(Types);
             if (authorizer["name"].Required())
                 authorizer["name"].DnsSubdomain();
@@ -66,7 +67,8 @@ internal sealed record AuthorizationConfiguration(IReadOnlyList<AuthorizerSettin
         webhook["subjectAccessReviewVersion"].RequiredOneOf("v1", "v1beta1");
         webhook["failurePolicy"].RequiredOneOf("NoOpinion", "Deny");
         webhook["connectionInfo"]["type"].RequiredOneOf("KubeConfigFile");
-        var (kubeconfig, conditions) = (webhook["connectionInfo"]["kubeConfigFile"], webhook["matchConditions"]);
+        var kubeconfig = webhook["connectionInfo"]["kubeConfigFile"];
+        var conditions = webhook["matchConditions"];
         if (kubeconfig.Required() && !Path.IsPathRooted(kubeconfig.Text))
             kubeconfig.Invalid("must be an absolute path");
         if (!conditions.IsEmpty)

@@ -10,7 +10,8 @@ public sealed class AuthorizerChain(IReadOnlyList<IAuthorizer> authorizers) : IA
         CancellationToken cancel
     )
     {
-        var (undecided, reasons) = (AuthorizationDecision.NoOpinion, "");
+        var undecided = AuthorizationDecision.NoOpinion;
+        var reasons = "";
         foreach (var authorizer in authorizers)
         {
             var (decision, reason) = await authorizer.AuthorizeAsync(attributes, cancel);

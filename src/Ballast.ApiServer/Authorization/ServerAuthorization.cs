@@ -40,7 +40,8 @@ public sealed class ServerAuthorization : IAuthorizer, IRuleResolver
         AuthorizationOptions? options = null
     )
     {
-        (_catalog, _context) = (catalog, new(logs, time));
+        _catalog = catalog;
+        _context = new(logs, time);
         if (options?.ConfigFile is { Length: > 0 } path)
         {
             var file = new ReloadingConfiguration<Chain>(

@@ -38,7 +38,8 @@ internal sealed class ServiceRangeReconciliation : IReconciliation
 {
     public ReconcileResult Reconcile(JsonObject existing, JsonObject wanted)
     {
-        var (held, asked) = (RangesOf(existing), RangesOf(wanted));
+        var held = RangesOf(existing);
+        var asked = RangesOf(wanted);
         if (held.Count != 1 || asked.Count != 2 || held[0] != asked[0])
             return ReconcileResult.Unchanged;
         existing["spec"]!["cidrs"] = wanted["spec"]!["cidrs"]!.DeepClone();

@@ -15,7 +15,8 @@ internal sealed record ClientCredentials(Func<X509Certificate2>? Certificate, Fu
     {
         foreach (var name in new[] { "exec", "auth-provider" })
             user[name].Unsupported("use a client certificate or a token");
-        var (tokenFile, credential) = (kubeconfig.PathOf(user["tokenFile"]), Credential(user));
+        var tokenFile = kubeconfig.PathOf(user["tokenFile"]);
+        var credential = Credential(user);
         return new(Identity(kubeconfig, user, context), () =>
             tokenFile is null ? credential : new("Bearer", File.ReadAllText(tokenFile).Trim())
         );

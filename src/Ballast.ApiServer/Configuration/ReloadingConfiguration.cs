@@ -33,8 +33,11 @@ internal sealed class ReloadingConfiguration<T>
     /// <exception cref="UsageException">The file cannot be used as it is now.</exception>
     public ReloadingConfiguration(FlagFile file, string subject, Func<ConfigurationField, T> read, ComponentContext context)
     {
-        (_source, _readText) = ($"{file}", () => ConfigurationFile.ReadText(file.Path));
-        (_parse, _time, _log) = (text => file.Parse(text, read, context), context.Time, context.Logs.CreateLogger("Configuration"));
+        _source = $"{file}";
+        _readText = () => ConfigurationFile.ReadText(file.Path);
+        _parse = text => file.Parse(text, read, context);
+        _time = context.Time;
+        _log = context.Logs.CreateLogger("Configuration");
         (_textInForce, _current) = file.Load(text => (text, _parse(text)));
         _streak = new($"reload {_source}", _time);
         _metrics = new(subject, plugin: null);
@@ -46,8 +49,11 @@ internal sealed class ReloadingConfiguration<T>
     /// <exception cref="FormatException">They cannot be used as they are now.</exception>
     public ReloadingConfiguration(string plugin, Func<string> readText, Func<string, T> parse, ComponentContext context)
     {
-        (_source, _readText) = ($"the manifests of {plugin}", readText);
-        (_parse, _time, _log) = (parse, context.Time, context.Logs.CreateLogger("Configuration"));
+        _source = $"the manifests of {plugin}";
+        _readText = readText;
+        _parse = parse;
+        _time = context.Time;
+        _log = context.Logs.CreateLogger("Configuration");
         _current = parse(_textInForce = readText());
         _streak = new($"reload {_source}", _time);
         _metrics = new("manifest_admission", plugin);
@@ -97,7 +103,8 @@ internal sealed class ReloadingConfiguration<T>
     {
         var next = _parse(text);
         await Probe(next, stop);
-        (_current, _textInForce) = (next, text);
+        _current = next;
+        _textInForce = text;
         _metrics.InForce(text);
         _metrics.Reloaded("success", _time.GetUtcNow());
         _log.LogInformation("Reloaded {File}", _source);

@@ -18,7 +18,8 @@ internal sealed class WebhookKubeconfig
             cluster[name].Unsupported("name the webhook itself in server, and its CA in certificate-authority");
         if (!cluster.IsSet)
             cluster.Mistyped("current-context must lead to a cluster whose server is a URL like https://HOST/PATH");
-        var (url, authorities) = (KubeconfigDocument.Server(cluster), kubeconfig.Authorities(cluster));
+        var url = KubeconfigDocument.Server(cluster);
+        var authorities = kubeconfig.Authorities(cluster);
         _credentials = ClientCredentials.Of(kubeconfig, UserOf(kubeconfig), context);
         _serverName = cluster["tls-server-name"].Text();
         file.Check(problems => new FormatException(problems));

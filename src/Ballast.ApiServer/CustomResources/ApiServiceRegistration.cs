@@ -47,11 +47,10 @@ internal sealed class ApiServiceRegistration(ServedCustomResources served, IReso
     private async Task<bool> TrySyncAsync(string name, JsonObject? existing, CancellationToken cancel)
     {
         var parts = name.Split('.', 2);
-        var (version, group) = (parts[0], parts[^1]);
-        var (store, request) = (
-            catalog.Find(ApiServices)!,
-            new ResourceRequest(UserInfo.ApiServer, "", name) { FieldManager = "kube-apiserver" }
-        );
+        var version = parts[0];
+        var group = parts[^1];
+        var store = catalog.Find(ApiServices)!;
+        var request = new ResourceRequest(UserInfo.ApiServer, "", name) { FieldManager = "kube-apiserver" };
         try
         {
             // A server that lags behind must not undo what another has just done.

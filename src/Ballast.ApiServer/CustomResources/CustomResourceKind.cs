@@ -60,8 +60,10 @@ internal static class CustomResourceKind
 
     private static ResourceDefinition Definition(StoredCrd stored, JsonObject version, IVersionConversion? conversion)
     {
-        var (crd, schema) = (stored.Outline, stored.Schemas[version.Text("name")]);
-        var (group, name) = (crd.Text("spec", "group"), version.Text("name"));
+        var crd = stored.Outline;
+        var schema = stored.Schemas[version.Text("name")];
+        var group = crd.Text("spec", "group");
+        var name = version.Text("name");
         var names = crd.Object("status", "acceptedNames");
         var kind = new GroupVersionKind(group, name, names.Text("kind"));
         var validation = new CustomValidation(schema, kind.GroupVersion.ToString());

@@ -29,7 +29,8 @@ internal static class EmbeddedResources
 
     private static IEnumerable<FieldError> CheckKind(JsonObject embedded, FieldPath path)
     {
-        var (version, kind) = (embedded.ApiVersion, embedded.Kind);
+        var version = embedded.ApiVersion;
+        var kind = embedded.Kind;
         if (version.Length == 0)
             yield return FieldError.Required(path.Child("apiVersion"), "must not be empty");
         else if (version.Count(c => c == '/') > 1)

@@ -41,7 +41,8 @@ internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IRea
     /// </summary>
     public bool Settle(JsonObject crd, DateTimeOffset now)
     {
-        var (requested, accepted) = (crd.Object("spec", "names") ?? [], crd.Object("status", "acceptedNames") ?? []);
+        var requested = crd.Object("spec", "names") ?? [];
+        var accepted = crd.Object("status", "acceptedNames") ?? [];
         var settled = accepted.DeepClone().AsObject();
         (string Reason, string Message)? conflict = null;
         // The last conflict found is the one reported.
@@ -111,7 +112,8 @@ internal sealed class NameClaims(IReadOnlyList<ResourceDefinition> builtIn, IRea
 
     private static IEnumerable<Name> AcceptedNames(JsonObject crd)
     {
-        var (group, names) = (crd.Text("spec", "group"), crd.Object("status", "acceptedNames") ?? []);
+        var group = crd.Text("spec", "group");
+        var names = crd.Object("status", "acceptedNames") ?? [];
         return ResourceFields
             .Select(field => names.Text(field))
             .Concat(names.Strings("shortNames"))

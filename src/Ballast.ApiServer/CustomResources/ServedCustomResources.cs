@@ -78,8 +78,10 @@ internal sealed class ServedCustomResources(
     {
         using var held = _lock.EnterScope();
         ResourceSeries.All.Update(changes.Select(c => c.Name), changes.Where(c => c.Crd is not null).Select(c => c.Name), time);
-        var (groups, isRedefined) = (_groups, false);
-        var (closed, replaced) = (new List<string>(), new List<Made>());
+        var groups = _groups;
+        var isRedefined = false;
+        var closed = new List<string>();
+        var replaced = new List<Made>();
         foreach (var (name, crd) in changes)
         {
             groups = With(groups, name, crd);

@@ -15,7 +15,8 @@ internal sealed record StoredCrd(JsonObject Outline, IReadOnlyDictionary<string,
     public static StoredCrd Read(ReadOnlyMemory<byte> json)
     {
         using var document = JsonDocument.Parse(json, JsonText.Stored);
-        var (crd, spec) = (document.RootElement, Field(document.RootElement, "spec"));
+        var crd = document.RootElement;
+        var spec = Field(document.RootElement, "spec");
         var versions = new JsonArray();
         var schemas = new Dictionary<string, CustomSchema>();
         if (Field(spec, "versions") is { ValueKind: JsonValueKind.Array } all)

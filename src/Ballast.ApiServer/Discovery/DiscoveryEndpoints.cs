@@ -33,7 +33,9 @@ public sealed class DiscoveryEndpoints(IResourceCatalog catalog, Func<IReadOnlyL
     {
         get
         {
-            var (served, hidden, apis) = (catalog.Definitions, Unestablished(), extensions());
+            var served = catalog.Definitions;
+            var hidden = Unestablished();
+            var apis = extensions();
             if (_listing is { } known && known.Served == served && known.Hidden == hidden && known.Documents.Extensions.SequenceEqual(apis))
                 return known.Documents;
             var documents = DiscoveryDocuments.Of(
@@ -88,7 +90,9 @@ public sealed class DiscoveryEndpoints(IResourceCatalog catalog, Func<IReadOnlyL
 
     private static async Task AggregatedAsync(ApiRequest request, (byte[] Json, string Hash) document, string version)
     {
-        var (response, json, tag) = (request.Http.Response, document.Json, $"\"{document.Hash}\"");
+        var response = request.Http.Response;
+        var json = document.Json;
+        var tag = $"\"{document.Hash}\"";
         response.Headers.ETag = tag;
         response.Headers.Vary = "Accept";
         if (request.Http.Request.Headers.IfNoneMatch == tag)

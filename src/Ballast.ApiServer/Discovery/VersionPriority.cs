@@ -12,7 +12,8 @@ internal static partial class VersionPriority
         Comparer<string>.Create(
             (a, b) =>
             {
-                var (left, right) = (Parse(a), Parse(b));
+                var left = Parse(a);
+                var right = Parse(b);
                 var order = right.CompareTo(left);
                 return order != 0 ? order : string.CompareOrdinal(a, b);
             }

@@ -12,7 +12,8 @@ internal static class Borrowing
     /// <summary>The fraction of its target that every level gets, within its bounds, so that all have <paramref name="seats"/>.</summary>
     public static double FairFraction(IReadOnlyList<SeatRequest> levels, int seats)
     {
-        var (low, high) = (0.0, (double)seats);
+        var low = 0.0;
+        var high = (double)seats;
         for (var step = 0; step < 50; step++)
         {
             var middle = (low + high) / 2;

@@ -17,7 +17,8 @@ internal sealed class DemandMeter(TimeProvider time)
         _period.Seconds += seconds;
         _period.Sum += seconds * _seats;
         _period.Squares += seconds * _seats * _seats;
-        (_changed, _seats) = (now, _seats + seats);
+        _changed = now;
+        _seats = _seats + seats;
         _period.High = Math.Max(_period.High, _seats);
     }
 

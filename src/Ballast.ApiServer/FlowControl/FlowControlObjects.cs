@@ -50,7 +50,8 @@ internal sealed class FlowControlObjects(
     {
         try
         {
-            var (schemas, levels) = (await ListAsync(Schemas, stop), await ListAsync(Levels, stop));
+            var schemas = await ListAsync(Schemas, stop);
+            var levels = await ListAsync(Levels, stop);
             configure(schemas, levels);
             foreach (var schema in schemas)
                 await ReportAsync(schema, isDangling: !levels.Exists(level => level.Name == LevelOf(schema)), stop);

@@ -80,8 +80,10 @@ internal sealed class FlowSchema(JsonObject document, PriorityLevel level)
 
         private static Func<RequestInfo, bool> Resources(JsonObject rule)
         {
-            var (verbs, groups) = (rule.Strings("verbs").ToArray(), rule.Strings("apiGroups").ToArray());
-            var (namespaces, clusterScope) = (rule.Strings("namespaces").ToArray(), rule.Bool("clusterScope") == true);
+            var verbs = rule.Strings("verbs").ToArray();
+            var groups = rule.Strings("apiGroups").ToArray();
+            var namespaces = rule.Strings("namespaces").ToArray();
+            var clusterScope = rule.Bool("clusterScope") == true;
             var resources = rule.Strings("resources")
                 .Select(name => name.Split('/', 2))
                 .Select(parts => (parts[0], parts.Length > 1 ? parts[1] : ""))
@@ -96,7 +98,8 @@ internal sealed class FlowSchema(JsonObject document, PriorityLevel level)
         // As upstream, /healthz also covers what is below it.
         private static Func<RequestInfo, bool> Path(JsonObject rule, string url)
         {
-            var (verbs, below) = (rule.Strings("verbs").ToArray(), url.TrimEnd('*').TrimEnd('/') + "/");
+            var verbs = rule.Strings("verbs").ToArray();
+            var below = url.TrimEnd('*').TrimEnd('/') + "/";
             return info => Has(verbs, info.Verb) && (info.Path == url || info.Path.StartsWith(below, StringComparison.Ordinal));
         }
     }

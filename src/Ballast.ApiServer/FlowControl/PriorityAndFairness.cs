@@ -48,8 +48,11 @@ internal sealed class PriorityAndFairness
     /// <summary>The default configuration is in force until <see cref="RunAsync"/> has read the cluster's.</summary>
     public PriorityAndFairness(FlowControlLimits limits, IResourceCatalog catalog, ComponentContext context)
     {
-        (_limits, _catalog, _context) = (limits, catalog, context);
-        (_reads, _writes) = (Utilization.OfKind("readOnly", context.Time), Utilization.OfKind("mutating", context.Time));
+        _limits = limits;
+        _catalog = catalog;
+        _context = context;
+        _reads = Utilization.OfKind("readOnly", context.Time);
+        _writes = Utilization.OfKind("mutating", context.Time);
         Configure([.. Defaults(FlowControlObjects.Schemas)], [.. Defaults(FlowControlObjects.Levels)]);
     }
 
@@ -59,7 +62,9 @@ internal sealed class PriorityAndFairness
     /// <exception cref="StatusException">TooManyRequests.</exception>
     public async ValueTask<IFlowTicket?> AdmitAsync(ApiRequest request)
     {
-        var (user, info, http) = (request.User, request.Info, request.Http);
+        var user = request.User;
+        var info = request.Info;
+        var http = request.Http;
         if (info.IsLongRunning && info.Verb != "watch")
             return null;
         var schema = Classify(user, info);

@@ -24,8 +24,11 @@ internal sealed class PriorityLevel
     /// <param name="memoryBudget">In MiB.</param>
     public PriorityLevel(string name, LevelSettings settings, int memoryBudget, ComponentContext context)
     {
-        (Name, Settings, _memoryBudget) = (name, settings, memoryBudget);
-        (Seats, Memory) = (new(context.Time), new(context.Time));
+        Name = name;
+        Settings = settings;
+        _memoryBudget = memoryBudget;
+        Seats = new(context.Time);
+        Memory = new(context.Time);
         Utilization = Utilization.OfLevel(name, context.Time);
         Memory.Configure(memoryBudget, MemoryQueuing);
         _reports = new(perSecond: 0.1, burst: 2, context.Time);

@@ -120,7 +120,9 @@ internal sealed class QueueSet(TimeProvider time)
 
     private void Start(Claim claim, bool onReserve)
     {
-        (claim.State, claim.IsOnReserve, claim.Started) = (ClaimState.Executing, onReserve, time.GetTimestamp());
+        claim.State = ClaimState.Executing;
+        claim.IsOnReserve = onReserve;
+        claim.Started = time.GetTimestamp();
         (onReserve ? ref _reserve : ref _shared).Used += claim.Seats;
         claim.Dispatched?.SetResult();
     }
@@ -135,7 +137,9 @@ internal sealed class QueueSet(TimeProvider time)
         // A queue saves up no credit while it is empty.
         if (queue.Waiting.Count == 0)
             queue.Served = Math.Max(queue.Served, _virtualTime);
-        (claim.State, claim.Queue, claim.Dispatched) = (ClaimState.Waiting, index, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        claim.State = ClaimState.Waiting;
+        claim.Queue = index;
+        claim.Dispatched = new(TaskCreationOptions.RunContinuationsAsynchronously);
         queue.Waiting.AddLast(claim);
         claim.QueueLength = queue.Waiting.Count;
         queue.Requests++;
@@ -165,7 +169,8 @@ internal sealed class QueueSet(TimeProvider time)
             // Nothing overtakes it, or wide requests would starve.
             if (!Fits(claim))
                 return;
-            (_latestStart, queue.Served) = (queue.Served, queue.ServedAfterNext);
+            _latestStart = queue.Served;
+            queue.Served = queue.ServedAfterNext;
             _virtualTime = Math.Max(_virtualTime, queue.Served);
             queue.Waiting.RemoveFirst();
             _waiting--;

@@ -147,8 +147,11 @@ internal static class Answer
         return new CompressingWriter(response.BodyWriter);
     }
 
-    private static void AnnounceGzip(HttpResponse response) =>
-        (response.Headers.ContentEncoding, response.Headers.Vary) = ("gzip", "Accept-Encoding");
+    private static void AnnounceGzip(HttpResponse response)
+    {
+        response.Headers.ContentEncoding = "gzip";
+        response.Headers.Vary = "Accept-Encoding";
+    }
 
     /// <summary>Indented JSON is requested by the parameter, or implied by an interactive user agent.</summary>
     public static bool WantsPretty(HttpRequest request)

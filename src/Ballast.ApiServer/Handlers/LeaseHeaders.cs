@@ -19,7 +19,8 @@ internal static class LeaseHeaders
     /// <exception cref="StatusException">The headers do not name a Lease and its holder.</exception>
     public static LeaseFence? Read(HttpRequest request, IResourceCatalog catalog)
     {
-        var (lease, holder) = (request.Headers[Lease].ToString(), request.Headers[Holder].ToString());
+        var lease = request.Headers[Lease].ToString();
+        var holder = request.Headers[Holder].ToString();
         if (lease.Length == 0 && holder.Length == 0)
             return null;
         if (lease.Split('/') is not [{ Length: > 0 } ns, { Length: > 0 } name] || holder.Length == 0)

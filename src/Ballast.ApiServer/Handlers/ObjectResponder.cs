@@ -48,7 +48,8 @@ internal sealed class ObjectResponder(TimeProvider time)
             await new ProtobufView(scope, media).ListAsync(request, objects, meta);
             return;
         }
-        var (http, view) = (request.Http, ViewOf(request, scope, media, objects));
+        var http = request.Http;
+        var view = ViewOf(request, scope, media, objects);
         // Only stored bytes can go out as they are; other shapes and forms are put together first, which tells their size.
         if (!view.IsStoredForm || media.Format == WireFormat.Yaml || Answer.WantsPretty(http.Request))
         {

@@ -16,7 +16,8 @@ internal static class ObjectSelection
     /// <exception cref="StatusException">BadRequest: a field this resource cannot be selected by.</exception>
     public static Func<StoredObject, bool>? Compile(ResourceDefinition definition, ListOptions options)
     {
-        var (labels, node) = (options.Labels, NodeOf(definition, options));
+        var labels = options.Labels;
+        var node = NodeOf(definition, options);
         var onAttributes = new List<FieldRequirement>();
         var onDocument = new List<FieldRequirement>();
         foreach (var requirement in options.Fields.Requirements)

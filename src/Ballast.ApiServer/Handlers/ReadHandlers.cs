@@ -52,7 +52,8 @@ internal sealed class ReadHandlers(ObjectResponder responder)
         CancellationToken cancel
     )
     {
-        var (objects, key) = (scope.Store.Objects, scope.KeyOf(info));
+        var objects = scope.Store.Objects;
+        var key = scope.KeyOf(info);
         try
         {
             var stored =

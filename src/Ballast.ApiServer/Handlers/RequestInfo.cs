@@ -106,7 +106,8 @@ public sealed record RequestInfo
         }
 
         var name = rest.Length > 1 ? rest[1] : "";
-        var (fieldSelector, labelSelector) = ("", "");
+        var fieldSelector = "";
+        var labelSelector = "";
         if (name.Length == 0 || oldStyleWatch)
         {
             var query = request.Query;

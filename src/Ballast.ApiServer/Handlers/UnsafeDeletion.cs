@@ -31,7 +31,9 @@ internal static class UnsafeDeletion
             throw Refusal($"cannot be set together with .{other}");
         request.AuditAnnotations?.Add("apiserver.k8s.io/unsafe-delete-ignore-read-error", "");
         await request.Authorize("unsafe-delete-ignore-read-errors");
-        var (objects, key, resource) = (scope.Store.Objects, scope.KeyOf(request.Info), scope.Definition.GroupResource);
+        var objects = scope.Store.Objects;
+        var key = scope.KeyOf(request.Info);
+        var resource = scope.Definition.GroupResource;
         try
         {
             throw await objects.GetAsync(key, ReadConsistency.Linearizable, request.Cancel) is null

@@ -88,7 +88,8 @@ internal sealed class WatchHandler(ObjectResponder responder, TimeSpan minimumTi
         var sent = EndpointMetrics.WatchEvents.WithLabels(scope.Definition.Group, scope.Version.Name, scope.Definition.Resource);
         var sizes = EndpointMetrics.WatchEventSizes.WithLabels(scope.Definition.Group, scope.Version.Name, scope.Definition.Resource);
         await using var events = scope.Store.Objects.WatchAsync(query, cancel).GetAsyncEnumerator(cancel);
-        var (unsent, flushed) = (0, time.GetTimestamp() - time.TimestampFrequency);
+        var unsent = 0;
+        var flushed = time.GetTimestamp() - time.TimestampFrequency;
         while (true)
         {
             var next = events.MoveNextAsync().AsTask();

@@ -60,7 +60,11 @@ internal sealed class WatchPace(TimeProvider time)
             if (rest <= TimeSpan.Zero || time.GetTimestamp() >= _busyUntil)
                 return Task.CompletedTask;
             if (_round.IsCompleted)
-                (_round, _waitedBefore, _waiting) = (Task.Delay(rest, time, CancellationToken.None), _waiting, 0);
+            {
+                _round = Task.Delay(rest, time, CancellationToken.None);
+                _waitedBefore = _waiting;
+                _waiting = 0;
+            }
             _waiting++;
             return _round.WaitAsync(cancel);
         }

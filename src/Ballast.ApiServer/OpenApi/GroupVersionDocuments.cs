@@ -21,7 +21,8 @@ internal sealed class GroupVersionDocuments
 
     private GroupVersionDocuments(GroupVersion version, ReadOnlySpan<byte> sources, Func<JsonObject>? v3, Func<JsonObject> v2)
     {
-        (Version, Hash) = (version, OpenApiV3.Hash(sources));
+        Version = version;
+        Hash = OpenApiV3.Hash(sources);
         V3 = v3 is null ? null : new(Hash, new(() => [Documents.Encode(v3())]));
         _v2Json = new(() => OpenApiV2Part.Json(v2()));
         _v2Protobuf = new(() => OpenApiV2Part.Protobuf(v2()));

@@ -28,7 +28,8 @@ internal sealed class OpenApiDocuments
         OpenApiDocuments? before
     )
     {
-        (Definitions, Extensions) = (definitions, extensions);
+        Definitions = definitions;
+        Extensions = extensions;
         var all = GroupVersions(server, definitions, extensions, before);
         _groupVersions = all.ToDictionary(g => g.Version);
         var hashes = string.Concat(all.Select(g => g.Hash));

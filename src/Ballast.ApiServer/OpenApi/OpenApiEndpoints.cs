@@ -16,7 +16,8 @@ public sealed class OpenApiEndpoints(IResourceCatalog catalog, Func<IReadOnlyLis
     {
         get
         {
-            var (definitions, apis) = (catalog.Definitions, extensions());
+            var definitions = catalog.Definitions;
+            var apis = extensions();
             var current = _documents;
             if (current is null || !ReferenceEquals(current.Definitions, definitions) || !current.Extensions.SequenceEqual(apis))
                 _documents = current = new OpenApiDocuments(catalog.Version, definitions, apis, current);
@@ -54,7 +55,8 @@ public sealed class OpenApiEndpoints(IResourceCatalog catalog, Func<IReadOnlyLis
 
     private static async Task SendAsync(ApiRequest request, EncodedDocument document, string contentType)
     {
-        var (http, response) = (request.Http.Request, request.Http.Response);
+        var http = request.Http.Request;
+        var response = request.Http.Response;
         var asked = http.Query["hash"].ToString();
         if (asked.Length > 0 && asked != document.Hash)
         {

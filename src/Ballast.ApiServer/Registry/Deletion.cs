@@ -74,7 +74,10 @@ internal static class Deletion
             until = until.AddSeconds(shorter - current);
             // The deadline never lies in the past. A period of 0 would remove the object without its kubelet's word.
             if (until < now)
-                (until, shorter) = (now, Math.Min(shorter, 1));
+            {
+                until = now;
+                shorter = Math.Min(shorter, 1);
+            }
             metadata["deletionTimestamp"] = KubernetesTime.Format(until);
         }
         metadata["deletionGracePeriodSeconds"] = shorter;

@@ -17,7 +17,9 @@ internal readonly struct DetachedField : IDisposable
 
     private DetachedField(JsonObject parent, string field, JsonNode part)
     {
-        (_parent, _field, _part) = (parent, field, part);
+        _parent = parent;
+        _field = field;
+        _part = part;
         // An object is stood in for, so that it keeps its place. Managed fields come last anyway.
         if (part is JsonObject)
             parent[field] = new JsonObject();

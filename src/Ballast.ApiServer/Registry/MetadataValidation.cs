@@ -134,7 +134,9 @@ internal static class MetadataValidation
         string? controller = null;
         foreach (var owner in owners.OfType<JsonObject>())
         {
-            var (version, kind, name) = (GroupVersion.Parse(owner.ApiVersion), owner.Kind, owner.StringAt("name") ?? "");
+            var version = GroupVersion.Parse(owner.ApiVersion);
+            var kind = owner.Kind;
+            var name = owner.StringAt("name") ?? "";
             if (version.Version.Length == 0)
                 yield return FieldError.Invalid(path.Child("apiVersion"), owner.ApiVersion, "version must not be empty");
             if (kind.Length == 0)

@@ -45,7 +45,8 @@ public sealed class ResourceStore(
     )
     {
         var strategy = StrategyOf(request.Subresource);
-        var (current, isNewest) = (await ReadAsync(request, ReadConsistency.Any, cancel), false);
+        var current = await ReadAsync(request, ReadConsistency.Any, cancel);
+        var isNewest = false;
         while (true)
         {
             await AcquirePermitAsync(request, current, cancel);
@@ -76,7 +77,8 @@ public sealed class ResourceStore(
             }
             catch (StorageException lost) when (lost is { Error: StorageError.Conflict, Current: { } newer })
             {
-                (current, isNewest) = (newer, true);
+                current = newer;
+                isNewest = true;
                 continue;
             }
             catch (StorageException large) when (MayFitWithoutManagedFields(large, request))
@@ -86,7 +88,8 @@ public sealed class ResourceStore(
             }
             catch (StorageException gone) when (gone.Error == StorageError.NotFound)
             {
-                (current, isNewest) = (null, true);
+                current = null;
+                isNewest = true;
                 continue;
             }
             catch (StorageException failure)
@@ -109,7 +112,8 @@ public sealed class ResourceStore(
         CancellationToken cancel
     )
     {
-        var (current, isNewest) = (await ReadAsync(request, ReadConsistency.Any, cancel), false);
+        var current = await ReadAsync(request, ReadConsistency.Any, cancel);
+        var isNewest = false;
         while (true)
         {
             await AcquirePermitAsync(request, current, cancel);
@@ -122,7 +126,8 @@ public sealed class ResourceStore(
             }
             catch (StorageException lost) when (lost is { Error: StorageError.Conflict, Current: { } newer })
             {
-                (current, isNewest) = (newer, true);
+                current = newer;
+                isNewest = true;
                 continue;
             }
             catch (StorageException failure) when (failure.Error != StorageError.NotFound || isNewest)

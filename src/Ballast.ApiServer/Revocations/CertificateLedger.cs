@@ -33,7 +33,10 @@ internal sealed class CertificateLedger : IFeedConsumer
 
     public CertificateLedger(IObjectStore store, RevocationList revocations, TimeProvider time, ILogger log)
     {
-        (_store, Revocations, _time, _log) = (store, revocations, time, log);
+        _store = store;
+        Revocations = revocations;
+        _time = time;
+        _log = log;
         _feed = new(() => store, Resource, this, time, log);
     }
 

@@ -89,7 +89,8 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
             throw StatusException.MethodNotAllowed();
         if (request.Http.Request.Query["ejected"] == "true")
             return Answer.TextAsync(request, StatusCodes.Status200OK, isolation.Ejected(request.User.Name) ? "isolated" : "etcd answers");
-        var (own, caller) = (request.Http.Features.Get<Connection>(), request.Http.Connection.RemoteIpAddress!);
+        var own = request.Http.Features.Get<Connection>();
+        var caller = request.Http.Connection.RemoteIpAddress!;
         if (!MayDepart(caller))
             throw StatusException.TooManyRequests($"the clients at {caller} have just been sent away", (int)BetweenDepartures.TotalSeconds);
         foreach (var (connection, address) in _open)
@@ -144,7 +145,8 @@ internal sealed class ClientConnections(ServerLifecycle lifecycle, TimeProvider 
 
         public CancellationToken Use(bool isHttp2)
         {
-            (IsHttp2, _isUsed) = (isHttp2, true);
+            IsHttp2 = isHttp2;
+            _isUsed = true;
             return _draining.Token;
         }
 

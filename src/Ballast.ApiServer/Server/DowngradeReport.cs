@@ -24,7 +24,8 @@ internal sealed class DowngradeReport(ApiServerOptions options, IResourceCatalog
     {
         var target = EmulatedVersionFlag.Parse(request.Http.Request.Query["to"].ToString())
             ?? throw StatusException.BadRequest($"the parameter \"to\" must be {KubernetesVersion.Choices}");
-        var (now, then) = (ServedAt(catalog.Version), ServedAt(target));
+        var now = ServedAt(catalog.Version);
+        var then = ServedAt(target);
         var items = new JsonArray();
         foreach (var resource in catalog.Definitions.Where(d => d.Virtual is null && d.Versions[0].CustomSchema is null))
         {

@@ -14,7 +14,8 @@ internal sealed class KeysReport(EncryptionAtRest encryption, ServerAuthenticati
 
     public Task ServeAsync(ApiRequest request)
     {
-        var (secrets, tokens) = (encryption.Current.For(new("", "secrets")), authentication.ServiceAccounts);
+        var secrets = encryption.Current.For(new("", "secrets"));
+        var tokens = authentication.ServiceAccounts;
         var report = new JsonObject
         {
             ["secrets"] = Keys((secrets.Writer as LocalKeyProvider)?.Hash, secrets.Readers.OfType<LocalKeyProvider>().Select(k => k.Hash)),

@@ -29,13 +29,15 @@ internal sealed class RequestTracing : IDisposable
     {
         var file = new FlagFile("tracing-config-file", path);
         (var collector, _ratePerMillion) = file.Load(text => file.Parse(text, Read, context));
-        (_tracer, _time) = (new("apiserver", instance.ToString(), collector), context.Time);
+        _tracer = new("apiserver", instance.ToString(), collector);
+        _time = context.Time;
     }
 
     /// <summary>Looks at a connection's ClientHello before TLS takes over.</summary>
     public async Task NoteConnectionAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        var (accepted, input) = (_time.GetUtcNow(), connection.Transport.Input);
+        var accepted = _time.GetUtcNow();
+        var input = connection.Transport.Input;
         try
         {
             using var deadline = new CancellationTokenSource(HelloTimeout, _time);
@@ -74,7 +76,8 @@ internal sealed class RequestTracing : IDisposable
     {
         if (span is null)
             return;
-        var (http, info) = (request.Http, request.Info);
+        var http = request.Http;
+        var info = request.Info;
         if (request.IsServed)
             span.DisplayName = $"{info.Verb} {info.Resource}/{info.Subresource}".TrimEnd('/');
         span.SetTag("http.request.method", Short(http.Request.Method))

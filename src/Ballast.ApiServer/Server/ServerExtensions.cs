@@ -29,7 +29,8 @@ internal sealed class ServerExtensions
         ComponentContext context
     )
     {
-        var (time, logs) = (context.Time, context.Logs);
+        var time = context.Time;
+        var logs = context.Logs;
         Backends = new(new(catalog), new ForwardConnections(options.AdvertiseAddress).ConnectAsync);
         Admission = new(
             catalog,

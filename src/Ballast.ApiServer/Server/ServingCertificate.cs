@@ -23,11 +23,10 @@ internal static class ServingCertificate
     /// <summary>Empty paths if there is no pair, and none can be written.</summary>
     private static (string Certificate, string Key) InDirectory(ApiServerOptions options, ComponentContext context)
     {
-        var (certificate, key) = (
-            Path.Combine(options.CertDirectory, "apiserver.crt"),
-            Path.Combine(options.CertDirectory, "apiserver.key")
-        );
-        var (hasCertificate, hasKey) = (File.Exists(certificate), File.Exists(key));
+        var certificate = Path.Combine(options.CertDirectory, "apiserver.crt");
+        var key = Path.Combine(options.CertDirectory, "apiserver.key");
+        var hasCertificate = File.Exists(certificate);
+        var hasKey = File.Exists(key);
         if (hasCertificate != hasKey)
             throw new UsageException(
                 $"--cert-dir: {(hasKey ? certificate : key)} is missing: add it, or remove {(hasKey ? key : certificate)}"

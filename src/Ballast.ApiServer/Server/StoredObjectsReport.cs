@@ -32,7 +32,9 @@ internal sealed class StoredObjectsReport(IKeyValues etcd, string root, StorageF
         if (!request.User.Groups.Contains("system:masters"))
             throw StatusException.Forbidden(new("", Path), "", "only the group system:masters may read it");
         var query = request.Http.Request.Query;
-        var (revision, since, validates) = (Number("revision"), Number("since"), query["validate"] == "true");
+        var revision = Number("revision");
+        var since = Number("since");
+        var validates = query["validate"] == "true";
         var page = await PageAsync(root + query["from"], revision, request.Cancel);
         var served = catalog.Definitions.Where(d => d.Virtual is null).ToLookup(d => d.StoragePrefix);
         var items = new JsonArray();
@@ -134,7 +136,8 @@ internal sealed class StoredObjectsReport(IKeyValues etcd, string root, StorageF
         var request = new ResourceRequest(UserInfo.ApiServer, stored.Namespace, stored.Name) { DryRun = true };
         item["updateErrors"] = ErrorsOf(() =>
         {
-            var (document, old) = (Copy(), TypedForm.Apply(Copy()));
+            var document = Copy();
+            var old = TypedForm.Apply(Copy());
             preparation.DefaultUpdate(request, definition.Strategy, document, old);
             preparation.PrepareAndValidateUpdate(request, definition.Strategy, document, old);
         });

@@ -93,7 +93,8 @@ internal sealed class EtcdObjectStore(
 
     public async Task<ObjectList> ListAsync(ListQuery query, CancellationToken cancel)
     {
-        var (objects, read) = (new List<StoredObject>(), 0);
+        var objects = new List<StoredObject>();
+        var read = 0;
         var start = codec.Root + (query.StartKey ?? query.Prefix);
         var end = KeyRange.PrefixEnd(codec.Root + query.Prefix);
         var version = query.ExactVersion ?? 0;

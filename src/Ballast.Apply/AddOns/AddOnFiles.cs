@@ -11,7 +11,8 @@ public sealed class AddOnFiles
     /// <exception cref="ClusterException">One of them is missing or invalid.</exception>
     public AddOnFiles(ClusterFile file)
     {
-        (File, Manifests) = (file, ManifestFiles.Read(file.Manifests));
+        File = file;
+        Manifests = ManifestFiles.Read(file.Manifests);
         Charts = [.. file.Charts.Select(Chart.Read)];
         if (file.Images.FirstOrDefault(path => !System.IO.File.Exists(path)) is { } missing)
             throw new ClusterException($"images: {missing} is not a file; create an archive with `docker save app:1 -o app.tar`", 2);

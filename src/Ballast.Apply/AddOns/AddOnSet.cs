@@ -14,7 +14,10 @@ internal sealed class AddOnSet : IDisposable
     {
         if (options.Archives is { } archives && !Directory.Exists(archives))
             throw new Admin.ClusterException($"--archives {archives} is not a folder", 2);
-        (File, Charts, Ingress, Components) = (files.File, files.Charts, ingress, options.Components);
+        File = files.File;
+        Charts = files.Charts;
+        Ingress = ingress;
+        Components = options.Components;
         var texts = files.Manifests.Texts();
         Manifests = new(
             ingress is null ? texts : [.. texts, new("the ingress", ingress.Render())],

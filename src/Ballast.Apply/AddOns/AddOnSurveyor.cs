@@ -58,7 +58,8 @@ internal sealed class AddOnSurveyor(AddOnSet addOns, HostAgents cluster)
 
     private async Task<List<string>> CheckArchivesAsync(CancellationToken cancel)
     {
-        var (problems, sources) = (new List<string>(), new Dictionary<string, string>());
+        var problems = new List<string>();
+        var sources = new Dictionary<string, string>();
         foreach (var archive in addOns.Images)
         {
             try

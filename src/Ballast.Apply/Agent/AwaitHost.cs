@@ -14,7 +14,8 @@ internal sealed record AwaitHost(string Address, HostVerdict Verdict, TimeSpan T
     protected override async Task<string> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         var reader = new StatusReader(new MachineHostSet(agent.Paths, agent.Program, agent.Time).StatusSource, agent.Time);
-        var (poll, judge) = (new Poll(TimeSpan.FromSeconds(1), Timeout, agent.Time), new HostJudge(Address));
+        var poll = new Poll(TimeSpan.FromSeconds(1), Timeout, agent.Time);
+        var judge = new HostJudge(Address);
         string? objection;
         do
         {

@@ -27,7 +27,8 @@ internal sealed record AwaitIngress(TimeSpan Timeout) : Request<IngressState>
         var service = await api.Resources<V1Service>().GetAsync(IngressSettings.Namespace, IngressSettings.Name, cancel);
         var deployment = await api.Resources<V1Deployment>().GetAsync(IngressSettings.Namespace, IngressSettings.Name, cancel);
         string[] addresses = [.. (service.Status?.LoadBalancer?.Ingress ?? []).Select(address => address.Ip ?? address.Hostname)];
-        var (status, wanted) = (deployment.Status ?? new(), deployment.Spec.Replicas);
+        var status = deployment.Status ?? new();
+        var wanted = deployment.Spec.Replicas;
         if (
             status.ObservedGeneration != deployment.Generation()
             || status.Replicas != wanted

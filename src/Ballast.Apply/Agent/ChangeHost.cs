@@ -45,7 +45,8 @@ internal sealed record ChangeHost(HostDocuments Documents, Remedy Remedy) : Requ
     {
         // One that has joined in this run has the names that the cluster had stored.
         await host.Repair.IssueCertificatesAsync(cancel);
-        var (paths, patches) = (agent.Paths, host.Wanted.Patches);
+        var paths = agent.Paths;
+        var patches = host.Wanted.Patches;
         var upgrade = new ClusterUpgrade(new MachineHostSet(paths, agent.Program, agent.Time), agent.Program, agent.Steps, agent.Time)
         {
             Patches = patches,

@@ -47,7 +47,8 @@ internal sealed record CompareHost(HostDocuments Documents, HostFacts Facts, str
     /// <summary>What files do not show.</summary>
     private async Task<HostFacts> WithServersAsync(HostFacts facts, HostComparison comparison, TimeProvider time, CancellationToken cancel)
     {
-        var (wanted, host) = (comparison.Wanted, comparison.Wanted.Host);
+        var wanted = comparison.Wanted;
+        var host = comparison.Wanted.Host;
         if (Documents.Entry.Role != ClusterFileRole.Etcd)
             facts = await WithEndpointAsync(facts, new(host, comparison.Current.Cluster, Program, time), host.Paths, cancel);
         if (
@@ -72,7 +73,9 @@ internal sealed record CompareHost(HostDocuments Documents, HostFacts Facts, str
 
     private async Task<HostFacts> WithEndpointAsync(HostFacts facts, HostEndpoint host, HostPaths paths, CancellationToken cancel)
     {
-        var (cluster, entry, isStale) = (Documents.Cluster.Read(), Documents.Entry, host.IsStale);
+        var cluster = Documents.Cluster.Read();
+        var entry = Documents.Entry;
+        var isStale = host.IsStale;
         var hasOldPassword = cluster.Bgp?.Peers.Any(peer => facts.StaleFiles.Contains(peer.PasswordFile)) == true;
         var bgp = await BgpFacts.OfAsync(host.BgpChangeTo(cluster, entry.Settings().Zone), paths, hasOldPassword, cancel);
         var findings = bgp is { IsWanted: true } ? await BgpCheck.FindAsync(paths, cancel) : [];

@@ -36,7 +36,8 @@ internal sealed class EndpointSurvey(HostAgent agent, ApiClient api, ClusterConf
     /// <returns>Null if the cluster has only the file's endpoint.</returns>
     public async Task<EndpointFacts?> RunAsync(ClusterConfiguration file, CancellationToken cancel)
     {
-        var (current, wanted) = (cluster.Endpoint, WantedBy(file));
+        var current = cluster.Endpoint;
+        var wanted = WantedBy(file);
         if (wanted == current && cluster.AdditionalEndpoints.Count == 0)
             return null;
         // No certificate has the new name yet.

@@ -45,7 +45,8 @@ internal sealed record ForgetHost(KnownHost Host, bool Answers) : Request<bool>
     /// <summary>Its pods go at once. They would wait for a kubelet's word, and a new node of its name would inherit them.</summary>
     private static async Task DeleteNodeAsync(ApiClient api, string name, CancellationToken cancel)
     {
-        var (nodes, pods) = (api.Resources<V1Node>(), api.Resources<V1Pod>());
+        var nodes = api.Resources<V1Node>();
+        var pods = api.Resources<V1Pod>();
         if (await nodes.FindAsync(null, name, cancel) is { } node)
             await nodes.TryDeleteAsync(null, name, node.Uid(), cancel);
         var scope = new ListScope(FieldSelector: $"spec.nodeName={name}");

@@ -37,7 +37,8 @@ internal sealed record InspectHost(HostEntry Entry, ClusterDocuments Cluster, st
 
     protected override async Task<HostFacts> RunAsync(HostAgent agent, CancellationToken cancel)
     {
-        var (paths, cluster) = (agent.Paths, Cluster.Read());
+        var paths = agent.Paths;
+        var cluster = Cluster.Read();
         var hostName = HostConfiguration.NodeName(Dns.GetHostName());
         var host = new Host(Entry.Name ?? hostName, IPAddress.Parse(Entry.Address), paths);
         var packages = HostRenderer.PackagesOf(cluster, Entry.Role, Entry.Settings(), BacksUpVolumes).ToList();

@@ -46,7 +46,9 @@ internal sealed record LabelNodes(IReadOnlyDictionary<string, NodeMetadata> Node
     /// <summary>Up to 0.8.0, <c>up -f</c> recorded only the keys, in annotations of its own.</summary>
     private static NodeMetadata RecordedByUp(V1Node node, NodeMetadata usual)
     {
-        var (all, labels, taints) = (MetadataOf(node), Keys("labels") ?? [], Keys("taints"));
+        var all = MetadataOf(node);
+        var labels = Keys("labels") ?? [];
+        var taints = Keys("taints");
         return new(
             all.Labels.Where(label => labels.Contains(label.Key)).ToDictionary(),
             taints is null ? usual.Taints : [.. all.Taints.Where(taint => taints.Contains($"{taint.Key}:{taint.Effect}"))]

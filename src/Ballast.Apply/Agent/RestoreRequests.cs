@@ -25,7 +25,8 @@ internal sealed record DescribeStore : Request<StoreFacts>
 {
     protected override async Task<StoreFacts> RunAsync(HostAgent agent, CancellationToken cancel)
     {
-        var (paths, journals) = (agent.Paths, RestoreJournals.Of(agent.Paths));
+        var paths = agent.Paths;
+        var journals = RestoreJournals.Of(agent.Paths);
         var revision = Math.Max(PresentStore.RevisionOn(HostIdentity.Read(paths)) ?? 0, journals.Last?.Revision ?? 0);
         if (!HostIdentity.IsControlPlane(paths))
             return new(revision, paths.IsExternalEtcd, null);

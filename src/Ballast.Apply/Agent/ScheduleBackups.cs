@@ -27,7 +27,8 @@ internal sealed record ScheduleBackups(BackupSetup? Setup) : Request<bool>
         if (Setup is null)
             return await schedule.RemoveAsync(cancel);
         var scratch = Path.Join(agent.Paths.Root, Machine.Scratch);
-        var (key, credentials) = (Path.Combine(scratch, "backup.key"), Path.Combine(scratch, "s3-credentials"));
+        var key = Path.Combine(scratch, "backup.key");
+        var credentials = Path.Combine(scratch, "s3-credentials");
         try
         {
             AtomicFile.Write(key, Setup.Key + "\n", AtomicFile.Secret);
@@ -51,7 +52,8 @@ internal sealed record AwaitBackup(TimeSpan Timeout) : Request<BackupVerdict>
     {
         var settings = BackupSettings.Find(agent.Paths) ?? throw new ClusterException("this control plane takes no backups");
         using var target = BackupTarget.Open(settings.Target, new HostBackups(agent.Paths).S3CredentialsFile, agent.Paths);
-        var (store, poll) = (new BackupStore(target, agent.Time), new Poll(PollEvery, Timeout, agent.Time));
+        var store = new BackupStore(target, agent.Time);
+        var poll = new Poll(PollEvery, Timeout, agent.Time);
         var owner = await BackupOwner.OfAsync(agent.Paths, TimeSpan.FromSeconds(10), agent.Time, cancel);
         do
         {

@@ -14,7 +14,8 @@ internal sealed record ChartArchive(string Path, string Name, string Version, st
     /// <exception cref="ClusterException">It is no chart.</exception>
     public static async Task<ChartArchive> ReadAsync(string path, CancellationToken cancel)
     {
-        var (hashes, description) = (new SortedSet<string>(StringComparer.Ordinal), "");
+        var hashes = new SortedSet<string>(StringComparer.Ordinal);
+        var description = "";
         try
         {
             await using var tar = new TarReader(new GZipStream(File.OpenRead(path), CompressionMode.Decompress));

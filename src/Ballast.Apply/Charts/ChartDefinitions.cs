@@ -35,13 +35,13 @@ internal sealed class ChartDefinitions(Chart chart, ChartCluster? cluster)
     /// <exception cref="ClusterException">One would overwrite somebody else's.</exception>
     public async Task<ReleaseFacts> PlanAsync(SurveyedRelease release, ReleaseFacts facts, Ownership owners, CancellationToken cancel)
     {
-        var (changes, diff, ignored) = (new List<DefinitionChange>(), new List<string>(), new List<string>());
+        var changes = new List<DefinitionChange>();
+        var diff = new List<string>();
+        var ignored = new List<string>();
         foreach (var item in release.Afterwards.Definitions.Where(_ => chart.Settings.Crds != CrdPolicy.Skip))
         {
-            var (owner, found) = (
-                owners.OwnersAfterwards(owners.IdOf(item)).First(),
-                cluster is null ? null : await cluster.FindAsync(item, cancel)
-            );
+            var owner = owners.OwnersAfterwards(owners.IdOf(item)).First();
+            var found = cluster is null ? null : await cluster.FindAsync(item, cancel);
             if (found is not var (served, space, live))
             {
                 var adopter = owners.Releases.FirstOrDefault(other =>
@@ -94,10 +94,8 @@ internal sealed class ChartDefinitions(Chart chart, ChartCluster? cluster)
             if (isApplied || live?.GetAnnotation(ChartHoldings.ReleaseAnnotation) == mark)
                 await served.Client.MergePatchAsync(space, item.Name, marking, cancel);
         }
-        var (poll, kinds) = (
-            new Poll(TimeSpan.FromMilliseconds(200), UntilServed, TimeProvider.System),
-            new ResourceDiscovery(cluster!.Api)
-        );
+        var poll = new Poll(TimeSpan.FromMilliseconds(200), UntilServed, TimeProvider.System);
+        var kinds = new ResourceDiscovery(cluster!.Api);
         foreach (var item in changes.Select(change => change.Definition).Where(item => item.DefinedVersions.Any()))
         {
             if (!await poll.UntilAsync(async () => await kinds.FindAsync(item.Defines!, cancel) is not null, cancel))
@@ -107,7 +105,8 @@ internal sealed class ChartDefinitions(Chart chart, ChartCluster? cluster)
 
     private bool MayOverwrite(ClusterObject item, PartialObjectMetadata live, ReleaseHistory history)
     {
-        var (isAsked, isOwn) = (chart.Settings.Crds == CrdPolicy.Apply, IsOwn(live, history));
+        var isAsked = chart.Settings.Crds == CrdPolicy.Apply;
+        var isOwn = IsOwn(live, history);
         if (isOwn || (history.HasWorked && !isAsked))
             return isAsked;
         return chart.Settings.TakeOwnership

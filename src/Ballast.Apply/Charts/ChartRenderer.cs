@@ -18,7 +18,8 @@ internal sealed partial class ChartRenderer(AddOnSet addOns, ChartCluster? clust
     /// <exception cref="ClusterException">Helm refuses the chart or its values.</exception>
     public async Task<ReleaseContents> RenderAsync(Chart chart, ReleaseHistory history, CancellationToken cancel)
     {
-        var (helm, archive) = (await addOns.Store.HelmAsync(cancel), await addOns.Store.ArchiveAsync(chart, cancel));
+        var helm = await addOns.Store.HelmAsync(cancel);
+        var archive = await addOns.Store.ArchiveAsync(chart, cancel);
         _served ??= cluster is null ? [] : await cluster.ApiVersionsAsync(cancel);
         // With those of subcharts that are turned off.
         var offered = ClusterObject.In(await helm.RunAsync(["show", "crds", archive.Path], cancel), "");

@@ -95,7 +95,8 @@ internal sealed class ChartSurveyor(AddOnSet addOns, ChartCluster? cluster)
             return new(release, history, new(release, ReleaseChange.Pending) { Detail = history.Last!.Status });
         if (history.Matches(await addOns.Store.DigestAsync(chart, cancel)) && !await WasTakenOverAsync(history, cancel))
             return new(release, history, null);
-        var (archive, rendered) = (await addOns.Store.ArchiveAsync(chart, cancel), await _renderer.RenderAsync(chart, history, cancel));
+        var archive = await addOns.Store.ArchiveAsync(chart, cancel);
+        var rendered = await _renderer.RenderAsync(chart, history, cancel);
         var hooks = rendered.HooksOf(history.NextAction);
         if (await new PodSecurityCheck(addOns, cluster).ProblemAsync(rendered with { Hooks = hooks }, cancel) is { } problem)
             throw new ClusterException(problem);

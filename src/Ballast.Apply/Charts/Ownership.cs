@@ -22,7 +22,8 @@ internal sealed class Ownership
     /// <param name="clusterScoped">The kinds that have no namespace.</param>
     public Ownership(IReadOnlyList<ClusterObject> manifests, IReadOnlyList<SurveyedRelease> releases, HashSet<string> clusterScoped)
     {
-        (Releases, _clusterScoped) = (releases, clusterScoped);
+        Releases = releases;
+        _clusterScoped = clusterScoped;
         // Templates come before crds/, so the first owner is the one whose copy counts.
         List<(ClusterObject Item, string Owner)> wanted =
         [

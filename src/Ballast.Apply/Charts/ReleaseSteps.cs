@@ -54,7 +54,8 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
 
     public async Task UninstallAsync(ReleaseFacts facts, CancellationToken cancel)
     {
-        var (release, kept) = (facts.Release, facts.Kept);
+        var release = facts.Release;
+        var kept = facts.Kept;
         if (await ReleaseHistory.ReadAsync(cluster.Api, release, cancel) is not { IsOurs: true, Last: { } last })
             return;
         var objects = last.Contents.Objects;
@@ -144,7 +145,8 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
 
     private async Task<string> RollBackAsync(Chart chart, ReleaseRecord to, CancellationToken cancel)
     {
-        var (helm, settings) = (await store.HelmAsync(cancel), chart.Settings);
+        var helm = await store.HelmAsync(cancel);
+        var settings = chart.Settings;
         string[] command = ["rollback", settings.Name, $"{to.Revision}", $"--namespace={settings.Namespace}", .. helm.TakingFields];
         return await FailureOfAsync(command, chart, to.Contents, cancel) is { } failure
             ? $"so has its rollback to revision {to.Revision} ({chart.WithoutValues(failure)})"
@@ -154,7 +156,9 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
     /// <summary>Has Helm make a revision, and waits until that is ready.</summary>
     private async Task<string?> FailureOfAsync(string[] command, Chart chart, ReleaseContents contents, CancellationToken cancel)
     {
-        var (helm, timeout, wait) = (await store.HelmAsync(cancel), chart.Settings.Timeout, new WorkloadWait(contents, cluster));
+        var helm = await store.HelmAsync(cancel);
+        var timeout = chart.Settings.Timeout;
+        var wait = new WorkloadWait(contents, cluster);
         var waitsHere = await wait.IsNeededAsync(cancel);
         try
         {
@@ -166,7 +170,8 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
         }
         if (!waitsHere || await wait.RunAsync(timeout, cancel) is not { } late)
             return null;
-        var (made, failure) = ((await ReleaseHistory.ReadAsync(cluster.Api, chart.Release, cancel)).Last, $"{late} is not ready in time");
+        var made = (await ReleaseHistory.ReadAsync(cluster.Api, chart.Release, cancel)).Last;
+        var failure = $"{late} is not ready in time";
         if (made is { Status: "deployed" })
             await cluster.Api.Resources<V1Secret>().UpdateAsync(made.With("failed", failure), cancel);
         return failure;

@@ -60,7 +60,8 @@ internal sealed class WorkloadWait(ReleaseContents contents, ChartCluster cluste
     /// <summary>As <c>kubectl rollout status</c>. The three kinds have different names for the same numbers.</summary>
     private static bool IsRolledOut(JsonObject live)
     {
-        var (wanted, strategy) = ((int?)live["spec"]!["replicas"] ?? Count("desiredNumberScheduled"), live["spec"]!["updateStrategy"]);
+        var wanted = (int?)live["spec"]!["replicas"] ?? Count("desiredNumberScheduled");
+        var strategy = live["spec"]!["updateStrategy"];
         var spared = TextAt(strategy, "type") == "OnDelete" ? wanted : (int?)strategy?["rollingUpdate"]?["partition"] ?? 0;
         return Count("observedGeneration") >= (int?)live["metadata"]!["generation"]
             && Count("updatedReplicas") + Count("updatedNumberScheduled") >= wanted - spared

@@ -23,8 +23,14 @@ public sealed class SshTarget : IDrillTarget, IAsyncDisposable
     private readonly TimeProvider _time;
     private IReadOnlyList<Uri> _members = [];
 
-    private SshTarget(ClusterMachines machines, AdminKubeconfig kubeconfig, ISteps steps, TimeProvider time) =>
-        (_machines, _kubeconfig, _faults, _steps, _time) = (machines, kubeconfig, new(_hosts, steps, time), steps, time);
+    private SshTarget(ClusterMachines machines, AdminKubeconfig kubeconfig, ISteps steps, TimeProvider time)
+    {
+        _machines = machines;
+        _kubeconfig = kubeconfig;
+        _faults = new(_hosts, steps, time);
+        _steps = steps;
+        _time = time;
+    }
 
     public string Flags => _machines.Flags;
 

@@ -155,7 +155,8 @@ internal sealed class FetchedBackup : IDisposable
 
     private void Read(RecoveredCluster recovered, ClusterFile file, CancellationToken cancel)
     {
-        var (point, pki) = (recovered.Point, recovered.Pki!);
+        var point = recovered.Point;
+        var pki = recovered.Pki!;
         Snapshot = recovered.Snapshot;
         Pki = Usable(pki.Files, hasEtcdHosts: file.Cluster.ExternalEtcd is not null);
         Nodes = SnapshotNodes.Read(Snapshot, cancel);

@@ -88,7 +88,8 @@ internal sealed class Installation(Machine machine)
     public async Task CommitAsync(ProgramPackage package, CancellationToken cancel)
     {
         await machine.ShellAsync(Commit, [_upload, package.Home], cancel);
-        (machine.Ballast.OwnBuild, _hasUpload) = ($"{package.Home}/ballast", false);
+        machine.Ballast.OwnBuild = $"{package.Home}/ballast";
+        _hasUpload = false;
     }
 
     /// <summary>Installs missing programs: from a folder on this machine, and otherwise from the host's repositories.</summary>

@@ -26,7 +26,8 @@ internal sealed class PortSurvey(ClusterFile file, ClusterMachines machines, int
     {
         var backsUpVolumes = new BackupPlanner(survey).Wanted is { Settings.Volumes: true };
         var paths = new PortRules(file.Cluster, backsUpVolumes).Between(survey.Hosts).ToList();
-        var (to, from) = (paths.ToLookup(path => path.To.Address), paths.ToLookup(path => path.From.Address));
+        var to = paths.ToLookup(path => path.To.Address);
+        var from = paths.ToLookup(path => path.From.Address);
         var involved = survey.Hosts.Where(host => to.Contains(host.Address) || from.Contains(host.Address)).ToList();
         // Where something was begun, its servers may want their ports at any moment.
         var empty = involved.FindAll(host => host.Facts!.IsEmpty);

@@ -26,7 +26,9 @@ internal sealed class ProgramPackage
         Version = File.Exists(versionFile)
             ? File.ReadAllText(versionFile).Trim()
             : throw new ClusterException($"{folder} is not a published build, so it cannot be installed: it has no file VERSION");
-        (_folder, _packages, _own) = (folder, packages, new(() => Task.Run(Pack)));
+        _folder = folder;
+        _packages = packages;
+        _own = new(() => Task.Run(Pack));
         foreach (var package in packages)
         {
             if (!File.Exists(package))

@@ -30,7 +30,8 @@ internal sealed class ControlPlaneAgents(ClusterMachines machines, Survey survey
     /// <returns>What still speaks against the verdict after the timeout; null if it holds.</returns>
     public async Task<string?> ObjectionAsync(SurveyedHost host, HostVerdict verdict, TimeSpan timeout, CancellationToken cancel)
     {
-        var (poll, objection) = (new Poll(TimeSpan.FromSeconds(1), timeout, time), "");
+        var poll = new Poll(TimeSpan.FromSeconds(1), timeout, time);
+        var objection = "";
         await poll.UntilAsync(async () => (objection = await AskAsync(Planes, host, Request(), cancel)) == "", cancel);
         return objection == "" ? null : objection;
 

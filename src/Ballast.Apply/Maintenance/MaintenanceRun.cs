@@ -78,7 +78,8 @@ internal sealed class MaintenanceRun(
 
     private async Task RebootAsync(HostWork work, CancellationToken cancel)
     {
-        var (host, boot) = (work.Host, _record!.Left[work.Host.Name].Boot);
+        var host = work.Host;
+        var boot = _record!.Left[work.Host.Name].Boot;
         // A killed run may have recorded the boot, and not ended it.
         var isEnded = boot is not null && await TryReadBootAsync(host, cancel) != boot;
         if (!isEnded)
@@ -99,7 +100,8 @@ internal sealed class MaintenanceRun(
     /// <returns>The boot that it has been told to end.</returns>
     private async Task<string> EndBootAsync(HostWork work, CancellationToken cancel)
     {
-        var (host, machine) = (work.Host, machines[work.Host.Name]);
+        var host = work.Host;
+        var machine = machines[work.Host.Name];
         if (work.Updates.Updates.Count > 0)
             await progress.RunAsync(host.Name, "Install the updates", () => machine.AskAsync(new InstallUpdates(work.Updates), cancel));
         await machine.AskAsync(new AwaitPackages(), cancel);

@@ -32,7 +32,8 @@ internal sealed class MaintenanceSurveyor(MaintenanceOptions options, ClusterMac
 
     private async Task<MaintenanceFacts> WithUpdatesAsync(MaintenanceFacts facts, List<SurveyedHost> hosts, CancellationToken cancel)
     {
-        var (updates, problems) = (new ConcurrentDictionary<string, PendingUpdates>(), new ConcurrentQueue<string>());
+        var updates = new ConcurrentDictionary<string, PendingUpdates>();
+        var problems = new ConcurrentQueue<string>();
         var limit = new ParallelOptions { MaxDegreeOfParallelism = parallel, CancellationToken = cancel };
         // One that was told to reboot has its updates.
         await Parallel.ForEachAsync(hosts.Where(host => facts.Record?.Left[host.Name].Boot is null), limit, async (host, token) =>

@@ -27,7 +27,10 @@ internal sealed class ApiTunnel : IAsyncDisposable
 
     public ApiTunnel(IReadOnlyList<Machine> hosts, Uri endpoint, TimeProvider time)
     {
-        (_hosts, _lastGood, _target, _time) = (hosts, hosts[0], $"{endpoint.Host}:{endpoint.Port}", time);
+        _hosts = hosts;
+        _lastGood = hosts[0];
+        _target = $"{endpoint.Host}:{endpoint.Port}";
+        _time = time;
         _listener.Start();
         _accepting = AcceptAsync();
     }
@@ -71,7 +74,8 @@ internal sealed class ApiTunnel : IAsyncDisposable
     {
         using var race = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         race.CancelAfter(AnswerTimeout);
-        var (waiting, running) = (new Queue<Machine>(_hosts.Prepend(_lastGood).Distinct()), new List<Task<Way?>>());
+        var waiting = new Queue<Machine>(_hosts.Prepend(_lastGood).Distinct());
+        var running = new List<Task<Way?>>();
         Way? winner = null;
         while (winner is null && !race.IsCancellationRequested && waiting.Count + running.Count > 0)
         {

@@ -21,7 +21,9 @@ public sealed class MachineRestore
 
     public MachineRestore(ClusterMachines machines, ISteps steps, TimeProvider time)
     {
-        (_machines, _steps, _time) = (machines, steps, time);
+        _machines = machines;
+        _steps = steps;
+        _time = time;
         _hosts = new(machines, steps);
         _uploads = new(_hosts, steps);
         _members = new(machines, _hosts, steps, time);
@@ -131,7 +133,8 @@ public sealed class MachineRestore
             if (Confirm is not null && !Confirm(RestorePrompt.LinesOf(shown, host.Name, command[^1], from)))
                 return false;
         }
-        var (before, wereHeld) = (await HostJournals.FinishedAsync(host, cancel), _hosts.Clients?.AreHeld);
+        var before = await HostJournals.FinishedAsync(host, cancel);
+        var wereHeld = _hosts.Clients?.AreHeld;
         try
         {
             if (_hosts.Clients is not null)

@@ -51,7 +51,8 @@ public sealed class MachineStatus(ClusterMachines machines)
         var own = ClusterMachines.OnEachAsync([.. machines.Hosts.Except(machines.ControlPlanes)], OwnAsync, cancel);
         var etcd = await EtcdHostsAsync(cancel);
         var views = await ClusterMachines.OnEachAsync(machines.ControlPlanes, AskAsync, cancel);
-        var (diagnosis, keys) = (Merge(views, await own), SharedKeys.Problems(await KeysAsync(views, cancel)));
+        var diagnosis = Merge(views, await own);
+        var keys = SharedKeys.Problems(await KeysAsync(views, cancel));
         var others = diagnosis.Findings.Where(f => f.Severity != Severity.Ok || keys.All(problem => problem.Check != f.Check));
         return diagnosis with { Findings = [.. keys.Select(Finding.Of).Concat(others).OrderByDescending(f => f.Severity)] };
 

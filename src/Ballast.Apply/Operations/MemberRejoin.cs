@@ -23,7 +23,8 @@ internal sealed class MemberRejoin(ClusterMachines machines, RestoreHosts hosts,
     /// <returns>Whether anything was changed.</returns>
     public async Task<bool> RejoinAsync(Machine first, CancellationToken cancel)
     {
-        var (members, any) = (await RestoreHosts.MembersAsync(first, cancel), false);
+        var members = await RestoreHosts.MembersAsync(first, cancel);
+        var any = false;
         // Hosts that were given up can come back as a quorum of their own.
         if (hosts.Clients is { AreHeld: true } && members.Max(member => member.Revision) < hosts.Clients.Revision)
             throw new ClusterException($"the quorum of {first.Name} has older data than another host, which is at {hosts.Clients.Revision}")

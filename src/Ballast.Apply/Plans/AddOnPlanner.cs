@@ -79,7 +79,8 @@ internal sealed class AddOnPlanner(Survey survey)
             .Where(facts => survey.Prunes(facts.Needs) && !With(ReleaseChange.Pending).Any())
             .ToList();
         var last = leaving.Count > 0 ? _facts.PrunedLast : [];
-        var (manifests, changes) = (Manifests(last), With(ReleaseChange.Install, ReleaseChange.Upgrade).ToList());
+        var manifests = Manifests(last);
+        var changes = With(ReleaseChange.Install, ReleaseChange.Upgrade).ToList();
         if (manifests is not null && changes.Count > 0)
             yield return new("", StepAction.PrepareCharts, "Apply those of the manifests that need no chart", AddOnWork.PrepareChartsAsync);
         foreach (var facts in changes)

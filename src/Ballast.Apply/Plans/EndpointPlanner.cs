@@ -122,7 +122,8 @@ internal sealed class EndpointPlanner(Survey survey, Roster roster, IReadOnlyLis
     /// <summary>A name that stays may lead to its old address until the new one is served.</summary>
     private string? Misdirection(EndpointFacts facts)
     {
-        var (wanted, found) = (facts.Wanted, facts.Addresses);
+        var wanted = facts.Wanted;
+        var found = facts.Addresses;
         var addresses = string.Join(", ", found.Select(address => address.Address));
         if (found.Count == 0)
             return "has no address: add its name to DNS";

@@ -137,7 +137,8 @@ internal sealed class MaintenancePlanner(Survey survey)
 
     private PlanStep StepOf(SurveyedHost host)
     {
-        var (pending, reboot) = (UpdatesOf(host), host.IsNode ? "drain and reboot" : "reboot");
+        var pending = UpdatesOf(host);
+        var reboot = host.IsNode ? "drain and reboot" : "reboot";
         var install = $"Install {pending.Updates.Count} {(pending.Updates.Count == 1 ? "update" : "updates")}";
         var description =
             ProgressOf(host)?.Boot is not null ? "Finish its reboot"
@@ -164,7 +165,8 @@ internal sealed class MaintenancePlanner(Survey survey)
 
     private string? WhyNoApi(SurveyedHost host)
     {
-        var (known, all) = (_roster.Of(host), survey.Cluster!.Hosts);
+        var known = _roster.Of(host);
+        var all = survey.Cluster!.Hosts;
         return known?.Role == ClusterFileRole.ControlPlane && all.Count(other => other.Role == ClusterFileRole.ControlPlane) == 1
                 ? "it is the only control plane"
             : known?.Member is not null && all.Count(other => other.Member is { IsLearner: false }) <= 2 ? "etcd has no quorum without it"

@@ -127,7 +127,8 @@ internal sealed class MovePlanner(Survey survey)
         var members = survey
             .Hosts.Where(host => survey.HasEtcdHosts ? host.Role == ClusterFileRole.Etcd : host.Role != ClusterFileRole.Worker)
             .ToList();
-        var (away, here) = (members.FindAll(host => host.IsDown), members.Intersect(Servers).Count(host => host.Facts!.Etcd.HasMember));
+        var away = members.FindAll(host => host.IsDown);
+        var here = members.Intersect(Servers).Count(host => host.Facts!.Etcd.HasMember);
         if (survey.Cluster is null && here > 0 && here <= away.Count)
             yield return "etcd moves only with most of its members: "
                 + string.Join("; ", away.Select(host => $"{host.Name}: {host.Error}"));

@@ -32,7 +32,8 @@ internal sealed class Planner
 
     private Planner(Survey survey)
     {
-        (_survey, _roster) = (survey, new(survey));
+        _survey = survey;
+        _roster = new(survey);
         _joining = [.. _roster.Joining];
         _endpoint = new(survey, _roster, [.. Running]);
     }

@@ -66,7 +66,8 @@ internal sealed class PortRules(ClusterConfiguration cluster, bool backsUpVolume
 
     private IEnumerable<(int Number, bool IsVital)> Ports(SurveyedHost source, SurveyedHost target)
     {
-        var (isFromPlane, isToPlane) = (source.Role == ClusterFileRole.ControlPlane, target.Role == ClusterFileRole.ControlPlane);
+        var isFromPlane = source.Role == ClusterFileRole.ControlPlane;
+        var isToPlane = target.Role == ClusterFileRole.ControlPlane;
         if (isToPlane && source.Role != ClusterFileRole.Etcd)
             yield return (cluster.ApiPort, true);
         if (HasMember(target) && (isFromPlane || HasMember(source)))

@@ -34,7 +34,8 @@ internal sealed class UndoPlanner(Survey survey)
 
     private string? WhyUndone(SurveyedHost host)
     {
-        var (change, known) = (host.Facts!.Unconfirmed!, _roster.Of(host));
+        var change = host.Facts!.Unconfirmed!;
+        var known = _roster.Of(host);
         if (change.Broken is [var broken, ..])
             return $"{broken} does not work";
         if (change.Components is [])

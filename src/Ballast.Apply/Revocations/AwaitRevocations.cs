@@ -75,7 +75,8 @@ internal sealed record AwaitRevocations(string[] Ids, string[] Users) : Request<
         const string Later = "it catches up as soon as it reaches the cluster";
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(Timeout);
-        var (poll, problem) = (new Poll(TimeSpan.FromMilliseconds(200), Timeout, time), $"does not answer; {Later}");
+        var poll = new Poll(TimeSpan.FromMilliseconds(200), Timeout, time);
+        var problem = $"does not answer; {Later}";
         do
         {
             try

@@ -51,7 +51,8 @@ public sealed record CertificateInventory(DateTimeOffset Now, string CaPem)
 
     internal IReadOnlyList<ListedCertificate> List(IEnumerable<ClientCertificate> certificates)
     {
-        var (revoked, held) = (RevocationSet.Empty.With(Revocations), Held.ToLookup(one => one.Certificate.Id, one => $"{one}"));
+        var revoked = RevocationSet.Empty.With(Revocations);
+        var held = Held.ToLookup(one => one.Certificate.Id, one => $"{one}");
         System.Security.Cryptography.X509Certificates.X509Certificate2Collection authorities = [];
         authorities.ImportFromPem(CaPem);
         var trusted = ClientCertificate.KeysOf(authorities).ToList();

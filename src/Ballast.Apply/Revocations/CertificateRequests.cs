@@ -91,7 +91,8 @@ internal sealed record AddRevocations(IReadOnlyList<Revocation> Entries) : Reque
     {
         if (!File.Exists(agent.Paths.Pki("ca.key")) || await ListRecordedCertificates.FindAsync(api, cancel) is not { } recorded)
             return;
-        var (user, now) = (HostFiles.NodeUser(node).CommonName, agent.Time.GetUtcNow());
+        var user = HostFiles.NodeUser(node).CommonName;
+        var now = agent.Time.GetUtcNow();
         // No later than the newest certificate, so that a clock that is ahead does not bar the name.
         var older = Revocation.OfOlder(user, now);
         older = older with { ValidBefore = new[] { older.ValidBefore, recorded.Max(one => (DateTimeOffset?)one.NotBefore) }.Min() };

@@ -13,8 +13,11 @@ public sealed class CertificateRevocation
 {
     private readonly IReadOnlyList<IAgent> _reached;
 
-    private CertificateRevocation(IReadOnlyList<IAgent> reached, CertificateInventory inventory) =>
-        (_reached, Inventory) = (reached, inventory);
+    private CertificateRevocation(IReadOnlyList<IAgent> reached, CertificateInventory inventory)
+    {
+        _reached = reached;
+        Inventory = inventory;
+    }
 
     public CertificateInventory Inventory { get; }
 

@@ -38,10 +38,8 @@ internal sealed record IssueKubeconfig(string User, string[] Groups, TimeSpan Li
             agent.Time
         );
         using var certificate = HostCertificate.Parse(pair.CertificatePem, User);
-        var (caPem, portable) = (
-            await File.ReadAllTextAsync(agent.Paths.Pki("ca.crt"), cancel),
-            Like(agent.Paths.Kubeconfig("admin.conf"))
-        );
+        var caPem = await File.ReadAllTextAsync(agent.Paths.Pki("ca.crt"), cancel);
+        var portable = Like(agent.Paths.Kubeconfig("admin.conf"));
         var issued = new IssuedKubeconfig(portable.Text(caPem, pair), ClientCertificate.Of(certificate));
 
         if (!await TryRecordAsync(agent, Like(agent.DirectKubeconfig).Text(caPem, pair), issued.Certificate.Id, cancel))

@@ -100,7 +100,8 @@ internal sealed class SshConnection(string host, SshClient client) : IAsyncDispo
             if (new ProcessResult(code, "", Encoding.UTF8.GetString(error.ToArray())).Failure is { } reason)
                 throw _diagnosis.NoRoot(reason);
             var lines = Encoding.UTF8.GetString(output.ToArray()).Split('\n');
-            (HostName, _needsSudo) = (lines[0].ToLowerInvariant(), lines[1] == "sudo");
+            HostName = lines[0].ToLowerInvariant();
+            _needsSudo = lines[1] == "sudo";
         }
         catch (Exception failure)
         {

@@ -106,7 +106,8 @@ internal sealed class SshSession : IAsyncDisposable
     private async Task SendAsync(string script, Stream input, CancellationToken cancel)
     {
         var buffer = new byte[64 << 10];
-        var (left, isRead) = (input.Length - input.Position, await TrySendAsync(Encoding.UTF8.GetBytes(script), cancel));
+        var left = input.Length - input.Position;
+        var isRead = await TrySendAsync(Encoding.UTF8.GetBytes(script), cancel);
         while (isRead && left > 0)
         {
             var part = buffer.AsMemory(0, (int)Math.Min(left, buffer.Length));

@@ -32,7 +32,8 @@ internal sealed class EndpointCheck(ClusterFile file, IAgent controlPlane)
             return ("its name has no address", $"the endpoint {endpoint} has no address: add its name to DNS");
         var planes = file.ControlPlanes.Select(host => $"{host.Address}").ToList();
         var addresses = found.Select(address => address.Address).ToList();
-        var (isOfPlanes, missing) = (addresses.Exists(planes.Contains), planes.Except(addresses).ToList());
+        var isOfPlanes = addresses.Exists(planes.Contains);
+        var missing = planes.Except(addresses).ToList();
         var what =
             file.VirtualAddress is not null ? "a virtual address that the control planes hold"
             : !isOfPlanes ? $"a load balancer at {string.Join(", ", addresses)}"

@@ -103,7 +103,8 @@ internal sealed class MachineProvisioner(
 
     public async Task InstallAsync(string name, CancellationToken cancel)
     {
-        var (host, facts) = (machines[name], survey.Hosts.First(h => h.Name == name).Facts!);
+        var host = machines[name];
+        var facts = survey.Hosts.First(h => h.Name == name).Facts!;
         await host.Installation.CommitAsync(inputs.Package, cancel);
         if (facts.StaleFiles.Count > 0)
             await host.AskAsync(new CopyFiles([.. inputs.Files[host.Entry].Where(file => facts.StaleFiles.Contains(file.Path))]), cancel);
@@ -116,7 +117,8 @@ internal sealed class MachineProvisioner(
 
     public async Task InstallMonitoringAsync(string name, CancellationToken cancel)
     {
-        var (host, packages) = (machines[name], survey.Hosts.First(h => h.Name == name).Facts!.Monitoring.MissingPackages);
+        var host = machines[name];
+        var packages = survey.Hosts.First(h => h.Name == name).Facts!.Monitoring.MissingPackages;
         await host.WriteAsync(Preset, string.Concat(packages.Select(p => $"disable {p}.service\n")), AtomicFile.Public, cancel);
         await host.Installation.AddPackagesAsync(packages, inputs.Options.Archives, cancel);
         await host.DeleteFileAsync(Preset, cancel);

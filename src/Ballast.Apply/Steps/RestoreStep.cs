@@ -25,10 +25,8 @@ internal sealed class RestoreStep(
     public async Task RunAsync(string name, CancellationToken cancel)
     {
         var machine = machines[name];
-        var (begun, setup) = (
-            survey.Hosts.First(h => h.Name == name).Facts!.Unfinished,
-            HostSetup.Init(inputs.Restore?.Complete(inputs.File) ?? inputs.File, machine.Entry)
-        );
+        var begun = survey.Hosts.First(h => h.Name == name).Facts!.Unfinished;
+        var setup = HostSetup.Init(inputs.Restore?.Complete(inputs.File) ?? inputs.File, machine.Entry);
         // Until the data is back the cluster is empty, and their kubelets would take that as the order to stop every pod.
         await ControlSurvivorsAsync("stop", cancel);
         if (begun <= Unfinished.RestoreInit)

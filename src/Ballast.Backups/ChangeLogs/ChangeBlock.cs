@@ -51,7 +51,8 @@ internal sealed class ChangeBlock : IDisposable
         while (blocks.BaseStream.Position < blocks.BaseStream.Length)
         {
             using var index = new BinaryReader(new MemoryStream(Compressed(blocks).Value));
-            var (values, end) = (Compressed(blocks), 0);
+            var values = Compressed(blocks);
+            var end = 0;
             while (index.BaseStream.Position < index.BaseStream.Length)
                 yield return new(index.ReadString(), Number(), DateTimeOffset.FromUnixTimeMilliseconds(Number()))
                 {
@@ -94,7 +95,9 @@ internal sealed class ChangeBlock : IDisposable
 
     private static Lazy<byte[]> Compressed(BinaryReader blocks)
     {
-        var (plainLength, length, stream) = (blocks.Read7BitEncodedInt(), blocks.Read7BitEncodedInt(), (MemoryStream)blocks.BaseStream);
+        var plainLength = blocks.Read7BitEncodedInt();
+        var length = blocks.Read7BitEncodedInt();
+        var stream = (MemoryStream)blocks.BaseStream;
         var compressed = stream.GetBuffer().AsMemory((int)stream.Position, length);
         stream.Position += length;
         return new(() =>

@@ -14,8 +14,14 @@ public sealed class PointInTime
 
     private readonly BackupStore _store;
 
-    private PointInTime(BackupStore store, Backup backup, ChangeLog log, long revision, DateTimeOffset time) =>
-        (_store, Backup, Log, Revision, Time) = (store, backup, log, revision, time);
+    private PointInTime(BackupStore store, Backup backup, ChangeLog log, long revision, DateTimeOffset time)
+    {
+        _store = store;
+        Backup = backup;
+        Log = log;
+        Revision = revision;
+        Time = time;
+    }
 
     public Backup Backup { get; }
 

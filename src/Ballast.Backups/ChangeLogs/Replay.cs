@@ -73,7 +73,8 @@ internal sealed class Replay(ChangeLog log, BackupKey key, LoggedKeys keys)
                     database.Add(entry.Key, entry.Value);
             }
         );
-        var (revision, place) = (0L, 0L);
+        var revision = 0L;
+        var place = 0L;
         await foreach (var change in log.ReadAsync(contents.Revision, until, key, cancel).Where(c => _changed[NameOf(c)] == c.Revision))
         {
             (revision, place) = (change.Revision, change.Revision == revision ? place + 1 : 0);

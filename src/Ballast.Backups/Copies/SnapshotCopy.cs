@@ -17,7 +17,8 @@ public sealed class SnapshotCopy
 
     private SnapshotCopy(string file, SnapshotContents contents)
     {
-        (_file, Revision) = (file, contents.Revision);
+        _file = file;
+        Revision = contents.Revision;
         Prefix = PrefixIn(contents);
         contents.Visit(
             (key, value) =>

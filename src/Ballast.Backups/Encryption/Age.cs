@@ -27,7 +27,9 @@ internal static partial class Age
     /// <param name="plain">Seekable.</param>
     public static void Encrypt(byte[] passphrase, Stream plain, Stream encrypted, CancellationToken cancel)
     {
-        var (fileKey, salt, nonce) = (Draw(FileKeyBytes), Draw(SaltBytes), Draw(SaltBytes));
+        var fileKey = Draw(FileKeyBytes);
+        var salt = Draw(SaltBytes);
+        var nonce = Draw(SaltBytes);
         var wrapped = new byte[FileKeyBytes + ChunkCipher.TagBytes];
         using (var wrapper = Wrapper(passphrase, salt, WorkFactor))
             wrapper.Encrypt(Nonce(0, isLast: false), fileKey, wrapped);

@@ -35,7 +35,8 @@ public sealed class HistorySearch(ObjectSelection selection)
     {
         if (Since?.Time > Until?.Time || Since?.Revision > Until?.Revision)
             throw new ClusterException($"--since {Since} is after --until {Until}", 2);
-        var (key, all) = (store.RequireKey(), new List<Segment>());
+        var key = store.RequireKey();
+        var all = new List<Segment>();
         foreach (var each in cluster is null ? await SegmentIndex.ClustersAsync(store.Target, cancel) : [cluster])
             all.AddRange((await ChangeLog.OpenAsync(store.Target, each, cancel)).Segments);
         var own = cluster is null ? all.MaxBy(segment => segment.Until)?.Cluster : Segment.ClusterOf(cluster);
@@ -123,7 +124,8 @@ public sealed class HistorySearch(ObjectSelection selection)
     {
         if (!MayMatch(change) || StoredKey.Of(change.Key) is not { } key || !IsInNamespace(key))
             return null;
-        var (isNamed, isEvent) = (IsNamed(key), key.Is("events"));
+        var isNamed = IsNamed(key);
+        var isEvent = key.Is("events");
         // An Event's deletion is only its hour's end.
         if (isEvent ? change.IsDelete : !isNamed)
             return null;

@@ -20,7 +20,8 @@ internal sealed class ChangeLogProving(BackupStore store, TimeProvider time)
             var start = await PointInTime.OfAsync(store, previous, cancel);
             var point = await start.AdvanceAsync(new(Revision: backup.Revision), cancel);
             await point.SaveAsync(replayed, cancel);
-            var (actual, expected) = (Digest(replayed, backup, cancel), Digest(snapshot, backup, cancel));
+            var actual = Digest(replayed, backup, cancel);
+            var expected = Digest(snapshot, backup, cancel);
             actual.SymmetricExceptWith(expected);
             return actual.Count == 0
                 ? new(true, $"replayed on {previous.Name}, it gives the same {expected.Count} keys")
@@ -62,7 +63,8 @@ internal sealed class ChangeLogProving(BackupStore store, TimeProvider time)
 
     private static HashSet<(string Key, UInt128 Hash)> Digest(string snapshot, Backup backup, CancellationToken cancel)
     {
-        var (keys, digest) = (new LoggedKeys(backup.Prefix!), new HashSet<(string, UInt128)>());
+        var keys = new LoggedKeys(backup.Prefix!);
+        var digest = new HashSet<(string, UInt128)>();
         SnapshotContents
             .Read(snapshot, cancel)
             .VisitEntries(

@@ -28,8 +28,10 @@ internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
     /// <returns>Null if they are the same; else the difference, in one clause.</returns>
     public async Task<string?> DifferenceAsync(string key, JsonObject stored, long modRevision, CancellationToken cancel)
     {
-        var (apiVersion, kind) = ((string?)stored["apiVersion"] ?? "", (string?)stored["kind"] ?? "");
-        var (ns, name) = ((string?)stored["metadata"]?["namespace"], (string?)stored["metadata"]?["name"] ?? "");
+        var apiVersion = (string?)stored["apiVersion"] ?? "";
+        var kind = (string?)stored["kind"] ?? "";
+        var ns = (string?)stored["metadata"]?["namespace"];
+        var name = (string?)stored["metadata"]?["name"] ?? "";
         var called = $"{kind} {(ns is null ? "" : ns + "/")}{name}";
         var version = GroupVersion.Parse(apiVersion);
         var definition = await DefinitionOfAsync(key, version.Group, cancel);

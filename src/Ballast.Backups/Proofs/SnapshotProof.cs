@@ -76,7 +76,8 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
     internal async Task<Verdict> RunAsync(RecoveredCluster backup, CancellationToken cancel)
     {
         await RestoreTool.FindAsync(cancel);
-        var (cluster, keys) = (backup.Cluster, EncryptionConfig ?? backup.EncryptionConfig);
+        var cluster = backup.Cluster;
+        var keys = EncryptionConfig ?? backup.EncryptionConfig;
         return await JudgeAsync(
             () => ProveAsync(new Subject(backup.Snapshot, backup.Contents, cluster.Prefix, cluster.EncryptionKeys, keys), cancel),
             cancel

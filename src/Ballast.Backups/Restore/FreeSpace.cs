@@ -16,7 +16,8 @@ internal static class FreeSpace
             )
         )
         {
-            var (needed, free) = (disk.Sum(n => n.Bytes), new DriveInfo(disk.Key).AvailableFreeSpace);
+            var needed = disk.Sum(n => n.Bytes);
+            var free = new DriveInfo(disk.Key).AvailableFreeSpace;
             if (needed > free)
             {
                 throw new ClusterException($"{disk.Key} has {free >> 20}Mi free, but {needed >> 20}Mi are needed; nothing was touched")

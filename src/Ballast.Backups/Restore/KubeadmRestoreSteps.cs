@@ -20,8 +20,10 @@ public sealed class KubeadmRestoreSteps(
     public string Text()
     {
         var paths = layout.PathsWithEtcd;
-        var (data, manifests) = (Quoted(paths.EtcdData), paths.Manifests);
-        var (arrived, stopped) = ($"/var/lib/etcd-restore-{id}", $"{paths.Kubernetes}/stopped-for-restore");
+        var data = Quoted(paths.EtcdData);
+        var manifests = paths.Manifests;
+        var arrived = $"/var/lib/etcd-restore-{id}";
+        var stopped = $"{paths.Kubernetes}/stopped-for-restore";
         var copies = members.Select(member => $"     {CopyCommand(member.Name, member.PeerUrl, arrived)}");
         return $"""
             The data of {members.Count} etcd members is in {folder}, from revision {revision} on.

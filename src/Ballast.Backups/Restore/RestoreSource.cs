@@ -12,8 +12,13 @@ internal sealed class RestoreSource : IAsyncDisposable
     private readonly ScratchEtcd _scratch;
     private readonly string _workFolder;
 
-    private RestoreSource(ScratchEtcd scratch, string workFolder, StoreIdentity identity, long revision) =>
-        (_scratch, _workFolder, Identity, Revision) = (scratch, workFolder, identity, revision);
+    private RestoreSource(ScratchEtcd scratch, string workFolder, StoreIdentity identity, long revision)
+    {
+        _scratch = scratch;
+        _workFolder = workFolder;
+        Identity = identity;
+        Revision = revision;
+    }
 
     /// <summary>The cluster that it belongs to.</summary>
     public StoreIdentity Identity { get; }

@@ -36,7 +36,8 @@ public sealed class SnapshotRaise(IHostSet hostSet, ISteps steps, TimeProvider t
     /// </exception>
     public async Task<long> RunAsync(string file, string raised, CancellationToken cancel)
     {
-        (file, raised) = (Path.GetFullPath(file), Path.GetFullPath(raised));
+        file = Path.GetFullPath(file);
+        raised = Path.GetFullPath(raised);
         if (!hostSet.HasExternalEtcd)
             throw new ClusterException("etcd runs on the control planes, and their restore raises the revision itself", 2)
             {

@@ -63,7 +63,10 @@ internal sealed class BackupController(
             if (schedule.LastDue(now) is { } due && Backup.NameAt(due) is var name && (name != done || _owesProofs))
             {
                 if (await TryRoundAsync(due, isExtra: false, cancel))
-                    (done, retry) = (name, TimeSpan.Zero);
+                {
+                    done = name;
+                    retry = TimeSpan.Zero;
+                }
                 else
                     retry = new Backoff(FirstRetry, LastRetry).Next(retry);
             }

@@ -34,7 +34,9 @@ internal sealed partial class S3Connection : IDisposable
 
     public S3Connection(S3Address address, S3Credentials credentials, S3Limits limits)
     {
-        (_address, _credentials, _limits) = (address, credentials, limits);
+        _address = address;
+        _credentials = credentials;
+        _limits = limits;
         _firstRegion = S3Address.CheckedRegion(address.Region ?? credentials.Region ?? DefaultRegion);
         _handler = new() { InnerHandler = Handler(limits.Stall) };
     }
@@ -74,7 +76,10 @@ internal sealed partial class S3Connection : IDisposable
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
         };
         if (_address.Endpoint is { } endpoint)
-            (config.ServiceURL, config.AuthenticationRegion) = (endpoint.AbsoluteUri, region);
+        {
+            config.ServiceURL = endpoint.AbsoluteUri;
+            config.AuthenticationRegion = region;
+        }
         else
             config.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
         return new(_credentials, config);

@@ -24,7 +24,9 @@ internal sealed class S3Credentials : AWSCredentials
     public S3Credentials(string? file, S3Address address)
     {
         InstanceRole.BypassProxies();
-        (_file, _profile, _isProfileOptional) = (file, address.Profile, address.ToleratesMistakes);
+        _file = file;
+        _profile = address.Profile;
+        _isProfileOptional = address.ToleratesMistakes;
         var named = file is null ? SharedProfile() : S3Profile.Read(file, _profile, _isProfileOptional);
         if (_profile is not null && named!.Name != _profile)
             Warnings = [$"ignoring a part of the target's query: {file} has no profile \"{_profile}\""];

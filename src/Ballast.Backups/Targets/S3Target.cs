@@ -21,7 +21,9 @@ internal sealed class S3Target : IBackupTarget
     public S3Target(string target, string? credentials, S3Limits limits)
     {
         var address = S3Address.Parse(target);
-        (Description, _bucket, _prefix) = (target.TrimEnd('/'), address.Bucket, address.Prefix);
+        Description = target.TrimEnd('/');
+        _bucket = address.Bucket;
+        _prefix = address.Prefix;
         var signer = new S3Credentials(credentials, address);
         foreach (var warning in address.Warnings.Concat(signer.Warnings))
             Console.Error.WriteLine($"warning: {warning}");

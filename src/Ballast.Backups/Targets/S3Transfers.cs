@@ -44,7 +44,9 @@ internal sealed class S3Transfers(S3Connection s3, string bucket, S3Limits limit
     public async Task<bool> DownloadAsync(string key, Stream destination, CancellationToken cancel, ByteRange? part = null)
     {
         var buffer = new byte[1 << 16];
-        var (done, failures, version) = (0L, 0, (string?)null);
+        var done = 0L;
+        var failures = 0;
+        var version = (string?)null;
         while (await OpenAsync(key, part, done, version, cancel) is { } answer)
         {
             using var _ = answer;
@@ -57,7 +59,8 @@ internal sealed class S3Transfers(S3Connection s3, string bucket, S3Limits limit
                 if (read == 0)
                     return true;
                 await destination.WriteAsync(buffer.AsMemory(0, read), cancel);
-                (done, failures) = (done + read, 0);
+                done = done + read;
+                failures = 0;
             }
         }
         return done == 0 ? false : throw new IOException($"{key} was deleted while it was read");

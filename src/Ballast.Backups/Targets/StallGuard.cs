@@ -10,7 +10,8 @@ internal sealed class StallGuard : Stream
 
     public StallGuard(Stream connection, TimeSpan limit, TimeProvider time)
     {
-        (_connection, _limit) = (connection, limit);
+        _connection = connection;
+        _limit = limit;
         _timer = time.CreateTimer(_ => Abort(), null, limit, Timeout.InfiniteTimeSpan);
     }
 

@@ -106,12 +106,11 @@ public sealed class ClusterUndo(BackupStore store, ApiClient api, HostPaths? hos
             time,
             cancel
         );
-        var (then, now) = (await ApiResource.DiscoverAsync(server.Client, cancel), await ApiResource.DiscoverAsync(api, cancel));
+        var then = await ApiResource.DiscoverAsync(server.Client, cancel);
+        var now = await ApiResource.DiscoverAsync(api, cancel);
         var reader = new StateReader([.. then.UnionBy(now, resource => resource.Kind)], selection);
-        var (past, live) = (
-            await reader.ReadAsync(server.Client, point.Revision, cancel),
-            await reader.ReadAsync(api, revision: null, cancel)
-        );
+        var past = await reader.ReadAsync(server.Client, point.Revision, cancel);
+        var live = await reader.ReadAsync(api, revision: null, cancel);
         var decryption = new Decryption(etcd.Client, prefix, server.Client, time);
         var later = new LaterChanges(store, point, time)
         {
@@ -163,7 +162,8 @@ public sealed class ClusterUndo(BackupStore store, ApiClient api, HostPaths? hos
     {
         if (host is null)
             return await BackupOwner.OfAsync(api, store, Cluster, cancel);
-        var (owner, asking) = (BackupOwner.Unknown, new Poll(PollEvery, TimeSpan.FromSeconds(20), time));
+        var owner = BackupOwner.Unknown;
+        var asking = new Poll(PollEvery, TimeSpan.FromSeconds(20), time);
         if (
             !await asking.UntilAsync(
                 async () => (owner = await BackupOwner.OfAsync(host, 10 * PollEvery, time, cancel)).Uid is not null,

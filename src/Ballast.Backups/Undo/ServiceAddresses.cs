@@ -15,7 +15,8 @@ internal static class ServiceAddresses
     /// <param name="isSame">It was not made anew, so other node ports are an edit to revert.</param>
     public static void Keep(JsonObject service, ApiObject live, bool isSame)
     {
-        var (spec, now) = (service.ObjectAt("spec"), live.Document.ObjectAt("spec"));
+        var spec = service.ObjectAt("spec");
+        var now = live.Document.ObjectAt("spec");
         if (spec.StringAt("clusterIP") == "None" || now.StringAt("clusterIP") == "None")
             return;
         foreach (var field in Allocated.Where(field => spec[field] is not null && now[field] is not null))
@@ -30,7 +31,8 @@ internal static class ServiceAddresses
     /// <summary>Removes what <paramref name="holder"/> has, and would set free by its deletion.</summary>
     public static void RemoveThoseOf(ApiObject holder, JsonObject service)
     {
-        var (spec, held) = (service.ObjectAt("spec"), holder.Document.ObjectAt("spec"));
+        var spec = service.ObjectAt("spec");
+        var held = holder.Document.ObjectAt("spec");
         spec.RemoveAll(field => Allocated.Contains(field) && JsonNode.DeepEquals(spec[field], held[field]));
         foreach (var port in PortsOf(spec).Where(port => PortsOf(held).Any(other => other.LongAt("nodePort") == port.LongAt("nodePort"))))
             port.Remove("nodePort");

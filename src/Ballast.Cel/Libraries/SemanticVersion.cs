@@ -43,7 +43,8 @@ internal sealed partial record SemanticVersion(ulong Major, ulong Minor, ulong P
         // A release sorts after its prereleases.
         if (Prerelease.Length == 0 || other.Prerelease.Length == 0)
             return Prerelease.Length == 0 ? 1 : -1;
-        var (left, right) = (Prerelease.Split('.'), other.Prerelease.Split('.'));
+        var left = Prerelease.Split('.');
+        var right = other.Prerelease.Split('.');
         return left.Zip(right).Select(p => Compare(p.First, p.Second)).FirstOrDefault(c => c != 0) is not 0 and var first
             ? first
             : left.Length.CompareTo(right.Length);
@@ -60,7 +61,8 @@ internal sealed partial record SemanticVersion(ulong Major, ulong Minor, ulong P
 
     private static int Compare(string left, string right)
     {
-        var (isLeftNumber, isRightNumber) = (left.All(char.IsAsciiDigit), right.All(char.IsAsciiDigit));
+        var isLeftNumber = left.All(char.IsAsciiDigit);
+        var isRightNumber = right.All(char.IsAsciiDigit);
         return isLeftNumber && isRightNumber
                 ? BigInteger.Parse(left, CultureInfo.InvariantCulture).CompareTo(BigInteger.Parse(right, CultureInfo.InvariantCulture))
             : isLeftNumber ? -1

@@ -62,7 +62,8 @@ internal sealed record Url(string Scheme, string Host, string Path, string Query
         if (scheme.Length > 0 && rest.StartsWith("//", StringComparison.Ordinal))
         {
             var end = rest.IndexOf('/', 2) is >= 0 and var slash ? slash : rest.Length;
-            (host, rest) = (rest[2..end], rest[end..]);
+            host = rest[2..end];
+            rest = rest[end..];
             host = host[(host.LastIndexOf('@') + 1)..];
             if (HostProblem(host) is { } problem)
                 return Wrong(problem);

@@ -43,7 +43,8 @@ internal static class Text
         var common = left.AsSpan().CommonPrefixLength(right);
         if (common == left.Length || common == right.Length)
             return left.Length.CompareTo(right.Length);
-        var (a, b) = (left[common], right[common]);
+        var a = left[common];
+        var b = right[common];
         // Code points beyond U+FFFF come last, though their surrogates are smaller than U+E000 to U+FFFF.
         return char.IsSurrogate(a) == char.IsSurrogate(b) ? a.CompareTo(b)
             : char.IsSurrogate(a) ? 1

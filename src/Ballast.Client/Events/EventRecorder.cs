@@ -42,7 +42,10 @@ public sealed class EventRecorder : IEventRecorder, IAsyncDisposable
     public EventRecorder(ApiClient client, string component, string host, TimeProvider time, ILogger logger)
     {
         _events = client.Resources<Corev1Event>();
-        (_component, _host, _time, _logger) = (component, host, time, logger);
+        _component = component;
+        _host = host;
+        _time = time;
+        _logger = logger;
         _correlator = new EventCorrelator(time);
         _loop = Task.Run(SendAllAsync);
     }

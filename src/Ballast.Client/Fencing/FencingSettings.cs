@@ -47,7 +47,8 @@ public sealed record FencingSettings(bool Enabled, string? Command = null, Uri? 
     {
         if (field.Value is not JsonObject)
             return field.Flag() is { } isOn ? new(isOn) : null;
-        var (command, webhook) = (field["command"].Text(), field["webhook"].Text());
+        var command = field["command"].Text();
+        var webhook = field["webhook"].Text();
         Uri? url = null;
         if (command is null == webhook is null)
             field.Refuse("should be true, false, or have one of command and webhook");

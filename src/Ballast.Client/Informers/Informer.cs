@@ -43,7 +43,8 @@ public sealed class Informer<T> : IInformer
 
     public Informer(ResourceClient<T> client, ListScope scope, TimeProvider time, ILogger logger)
     {
-        (_resource, _logger) = (client.Resource, logger);
+        _resource = client.Resource;
+        _logger = logger;
         _reflector = new Reflector<T>(client, scope, Decode, time, Random.Shared, logger);
     }
 

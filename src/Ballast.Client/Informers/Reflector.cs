@@ -91,7 +91,10 @@ internal sealed class Reflector<T>(
             try
             {
                 if (catchUp is null && _next.Asked.IsCancellationRequested)
-                    (catchUp, _next) = (_next, CatchUp.New());
+                {
+                    catchUp = _next;
+                    _next = CatchUp.New();
+                }
                 if (Version is null || (catchUp is not null && !await TryReachAsync(await client.CurrentVersionAsync(scope, cancel))))
                 {
                     var asked = time.GetTimestamp();

@@ -76,7 +76,11 @@ public sealed class LeaderElector
     {
         if (options.Problem is { } problem)
             throw new ArgumentException(problem, nameof(options));
-        (_lock, _options, _time, _random, _logger) = (leaderLock, options, time, random, logger);
+        _lock = leaderLock;
+        _options = options;
+        _time = time;
+        _random = random;
+        _logger = logger;
         Fence = new(leaderLock.Description, leaderLock.Identity, () => MayAct, OnRefused);
         _transitions = Transitions.WithLabels(name);
         _status = MasterStatus.WithLabels(name);

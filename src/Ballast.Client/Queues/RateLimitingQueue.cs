@@ -257,7 +257,8 @@ public sealed class RateLimitingQueue<T> : IDisposable
         lock (_lock)
         {
             var now = _time.GetTimestamp();
-            var (sum, longest) = (TimeSpan.Zero, TimeSpan.Zero);
+            var sum = TimeSpan.Zero;
+            var longest = TimeSpan.Zero;
             foreach (var since in _processing.Values)
             {
                 var running = _time.GetElapsedTime(since, now);

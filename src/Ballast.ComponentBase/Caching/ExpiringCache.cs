@@ -22,7 +22,8 @@ public sealed class ExpiringCache<T>(int capacity, TimeProvider time)
         lock (_lock)
         {
             var isKnown = _entries.TryGet(hash, out var entry);
-            (value, isExpired) = (entry.Value, isKnown && time.GetElapsedTime(entry.Since) >= entry.Lifetime);
+            value = entry.Value;
+            isExpired = isKnown && time.GetElapsedTime(entry.Since) >= entry.Lifetime;
             return isKnown;
         }
     }

@@ -23,8 +23,14 @@ public sealed class ConfigurationField
     private bool _isMuted;
     private bool _allowsUnknown;
 
-    internal ConfigurationField(ConfigurationFile file, JsonNode? value, YamlSource source, bool isMuted = false) =>
-        (File, Value, _source, _isMuted, Path) = (file, value, source, isMuted, "");
+    internal ConfigurationField(ConfigurationFile file, JsonNode? value, YamlSource source, bool isMuted = false)
+    {
+        File = file;
+        Value = value;
+        _source = source;
+        _isMuted = isMuted;
+        Path = "";
+    }
 
     private ConfigurationField(ConfigurationField parent, string path, JsonNode? value, YamlSource? source)
         : this(parent.File, value, source ?? new(parent._source.Line)) => (_parent, Path) = (parent, path);
@@ -256,7 +262,9 @@ public sealed class ConfigurationField
     /// <summary>Follows <c>a.b[0][key]</c> as far as the file has it.</summary>
     private (long Line, bool IsMuted) Locate(string path)
     {
-        var (source, field, isMuted) = (_source, this, IsMuted);
+        var source = _source;
+        var field = this;
+        var isMuted = IsMuted;
         for (var rest = path; rest.Length > 0; )
         {
             var inBrackets = rest[0] == '[';

@@ -98,7 +98,8 @@ public sealed class KubeconfigDocument
     /// <summary>With its key; null if the user has none, or they cannot be used.</summary>
     public X509Certificate2? ClientCertificate(ConfigurationField user)
     {
-        var (certificate, key) = (Pem(user, "client-certificate"), Pem(user, "client-key"));
+        var certificate = Pem(user, "client-certificate");
+        var key = Pem(user, "client-key");
         try
         {
             if (certificate is not null && key is not null)
@@ -151,7 +152,8 @@ public sealed class KubeconfigDocument
     /// <summary>Without a name, the entry that has none, as in upstream's files for webhooks. Absent if there is no such entry.</summary>
     private ConfigurationField Named(string what, ConfigurationField reference)
     {
-        var (name, entries) = (reference.Text() ?? "", Entries(what).ToList());
+        var name = reference.Text() ?? "";
+        var entries = Entries(what).ToList();
         var found = entries.Find(e => e.Name == name).Fields
             ?? entries.Find(e => e.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Fields;
         if (found is null && name.Length > 0)

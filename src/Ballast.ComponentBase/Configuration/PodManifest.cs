@@ -74,7 +74,8 @@ public static class PodManifest
     /// <summary>Null if the value is right.</summary>
     private static string? Expected(ConfigurationField field, Schema schema)
     {
-        var (kind, text) = (field.Value!.GetValueKind(), field.Value.ToString());
+        var kind = field.Value!.GetValueKind();
+        var text = field.Value.ToString();
         var shown = field.Written is { Length: < 80 } written ? $"\"{written}\" is not" : "must be";
         var isWhole = kind == JsonValueKind.Number && (schema.Format == "int64" ? long.TryParse(text, out _) : int.TryParse(text, out _));
         if (IsQuantity(schema))

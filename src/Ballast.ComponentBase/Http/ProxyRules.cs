@@ -17,7 +17,8 @@ public sealed class ProxyRules : IWebProxy, ICredentials
     /// <param name="variable">The value of an environment variable.</param>
     public ProxyRules(Func<string, string?> variable)
     {
-        (_http, _https) = (Proxy("HTTP_PROXY"), Proxy("HTTPS_PROXY"));
+        _http = Proxy("HTTP_PROXY");
+        _https = Proxy("HTTPS_PROXY");
         const StringSplitOptions Entries = StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries;
         _exceptions = [.. Value("NO_PROXY").ToLowerInvariant().Split(',', Entries).Select(ParseException)];
 

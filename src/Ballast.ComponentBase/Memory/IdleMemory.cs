@@ -75,6 +75,7 @@ internal sealed class IdleMemory(IHeap heap, TimeProvider time)
     private void Collect()
     {
         var cost = heap.Collect();
-        (_last, _wasBusy) = ((time.GetTimestamp(), _allocated, cost), false);
+        _last = (time.GetTimestamp(), _allocated, cost);
+        _wasBusy = false;
     }
 }

@@ -70,7 +70,8 @@ public sealed class QueueMetrics : IDisposable
     /// <param name="running">The items that wait and the work in progress, sampled when metrics are scraped.</param>
     public QueueMetrics(string name, Func<(int Depth, TimeSpan Sum, TimeSpan Longest)> running)
     {
-        (_name, _measure) = (name, running);
+        _name = name;
+        _measure = running;
         _adds = Adds.WithLabels(name);
         _retries = Retries.WithLabels(name);
         _queued = QueueDuration.WithLabels(name);

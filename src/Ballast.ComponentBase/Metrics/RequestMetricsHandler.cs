@@ -26,8 +26,10 @@ public sealed class RequestMetricsHandler(TimeProvider time, HttpMessageHandler 
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        var (method, host) = (request.Method.Method, request.RequestUri!.Authority);
-        var (started, code) = (time.GetTimestamp(), "<error>");
+        var method = request.Method.Method;
+        var host = request.RequestUri!.Authority;
+        var started = time.GetTimestamp();
+        var code = "<error>";
         try
         {
             var response = await base.SendAsync(request, cancellationToken);

@@ -22,7 +22,8 @@ public sealed class RevocationList
 
     public RevocationList(string caFile, TimeProvider time, ILogger log)
     {
-        (_time, _log) = (time, log);
+        _time = time;
+        _log = log;
         _folder = new(caFile, problem => log.LogError("Skipped: {Problem}", problem));
         Reload();
     }

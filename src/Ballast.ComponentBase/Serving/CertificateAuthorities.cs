@@ -29,7 +29,9 @@ public sealed class CertificateAuthorities
     /// <exception cref="CryptographicException">The file holds no certificate.</exception>
     public CertificateAuthorities(string path, TimeProvider time, ILogger log)
     {
-        (_path, _time, _log) = (path, time, log);
+        _path = path;
+        _time = time;
+        _log = log;
         _reloads = new($"reload {path}", time);
         _bundle = Bundle.Parse(path, File.ReadAllText(path));
         _lastCheck = time.GetTimestamp();

@@ -28,7 +28,9 @@ public sealed record CertificateIdentity(IReadOnlyList<string> CommonNames, IRea
     /// <exception cref="AsnContentException">The subject is malformed.</exception>
     public static CertificateIdentity Of(X500DistinguishedName subject)
     {
-        var (names, organizations, uid) = (new List<string>(), new List<string>(), "");
+        var names = new List<string>();
+        var organizations = new List<string>();
+        var uid = "";
         var relativeNames = new AsnReader(subject.RawData, AsnEncodingRules.DER).ReadSequence();
         while (relativeNames.HasData)
         {

@@ -73,7 +73,8 @@ public static class HttpUpgrade
                 await to.WriteAsync(buffer.AsMemory(0, read), ended.Token);
                 await to.FlushAsync(ended.Token);
                 ArrayPool<byte>.Shared.Return(buffer);
-                (buffer, writing) = (null, false);
+                buffer = null;
+                writing = false;
             }
         }
         catch (Exception failure) when (IsDisconnect(failure))

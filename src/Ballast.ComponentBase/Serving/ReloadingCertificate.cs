@@ -27,7 +27,10 @@ public sealed class ReloadingCertificate
     /// <exception cref="CryptographicException">The pair is not valid PEM, or the key does not belong to the certificate.</exception>
     public ReloadingCertificate(string certificateFile, string keyFile, TimeProvider time, ILogger log)
     {
-        (_certificateFile, _keyFile, _time, _log) = (certificateFile, keyFile, time, log);
+        _certificateFile = certificateFile;
+        _keyFile = keyFile;
+        _time = time;
+        _log = log;
         _reloads = new($"reload {certificateFile}", time);
         _text = Read();
         _current = Load(_text);

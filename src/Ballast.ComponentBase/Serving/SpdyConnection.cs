@@ -25,8 +25,10 @@ public sealed class SpdyConnection(Stream connection) : IDisposable
     {
         while (await ReadHeaderAsync(cancel))
         {
-            var (kind, word) = (BinaryPrimitives.ReadUInt32BigEndian(_header), BinaryPrimitives.ReadUInt32BigEndian(_header.AsSpan(4)));
-            var (length, isLast) = ((int)(word & LengthMask), (word & Fin) != 0);
+            var kind = BinaryPrimitives.ReadUInt32BigEndian(_header);
+            var word = BinaryPrimitives.ReadUInt32BigEndian(_header.AsSpan(4));
+            var length = (int)(word & LengthMask);
+            var isLast = (word & Fin) != 0;
             if (kind < SpdyFrame.Control)
                 return new(kind, length, isLast, []);
             if (length > LargestControlFrame)

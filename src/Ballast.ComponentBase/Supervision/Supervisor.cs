@@ -17,7 +17,9 @@ public sealed class Supervisor : IAsyncDisposable
 
     public Supervisor(ILogger logger, CancellationToken cancel = default)
     {
-        (_logger, _cancel, _stop) = (logger, cancel, CancellationTokenSource.CreateLinkedTokenSource(cancel));
+        _logger = logger;
+        _cancel = cancel;
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         Stopping = _stop.Token;
     }
 

@@ -30,7 +30,8 @@ public sealed class Tracer : IDisposable
             .ConfigureResource(resource => resource.AddService(service, serviceInstanceId: instance))
             .AddOtlpExporter(otlp =>
             {
-                (otlp.Endpoint, otlp.Protocol) = (collector, OtlpExportProtocol.Grpc);
+                otlp.Endpoint = collector;
+                otlp.Protocol = OtlpExportProtocol.Grpc;
                 otlp.HttpClientFactory = () => new HttpTransport().CreateClient(TimeSpan.FromMilliseconds(otlp.TimeoutMilliseconds));
             })
             .Build();

@@ -36,7 +36,8 @@ public sealed class AddressCandidate(
     /// <summary>Runs until cancelled, then hands the address on.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
-        var (searches, reported) = (0, "");
+        var searches = 0;
+        var reported = "";
         while (!cancel.IsCancellationRequested)
         {
             var obstacle = "no interface of this host is in its subnet";

@@ -36,7 +36,8 @@ public sealed record LoadBalancerServices(bool Enabled, IReadOnlyList<AddressRan
     /// <summary>Null if the field says nothing. What is wrong is reported to its file.</summary>
     public static LoadBalancerServices? Read(ConfigurationField field)
     {
-        var (enabled, pool) = (field["enabled"].Flag(), new List<AddressRange>());
+        var enabled = field["enabled"].Flag();
+        var pool = new List<AddressRange>();
         foreach (var entry in field["pool"].Items())
         {
             var text = entry.Text() ?? "";

@@ -19,8 +19,12 @@ public sealed class RoutedAddress : IDisposable
     private readonly AddressTable _backup;
     private volatile bool _isPreferred;
 
-    private RoutedAddress(IPAddress address, NetworkInterface preferred, NetworkInterface backup) =>
-        (_address, _preferred, _backup) = (address, TableOf(preferred), TableOf(backup));
+    private RoutedAddress(IPAddress address, NetworkInterface preferred, NetworkInterface backup)
+    {
+        _address = address;
+        _preferred = TableOf(preferred);
+        _backup = TableOf(backup);
+    }
 
     public bool IsPreferred => _isPreferred;
 

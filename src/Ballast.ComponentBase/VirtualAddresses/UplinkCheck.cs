@@ -54,7 +54,10 @@ public sealed class UplinkCheck(Func<bool, Task<bool>> ping, TimeProvider time)
                 return _loses;
             _dissent = _round is not null && _round.Result != _loses ? _dissent + 1 : 0;
             if (_dissent == Streak)
-                (_loses, _dissent) = (!_loses, 0);
+            {
+                _loses = !_loses;
+                _dissent = 0;
+            }
             (_startedAt, _round) = (time.GetTimestamp(), IsOnlyLargeLostAsync());
             return _loses;
         }

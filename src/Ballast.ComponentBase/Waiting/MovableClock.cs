@@ -73,7 +73,8 @@ public sealed class MovableClock : TimeProvider
                 _clock._armed.Remove(this);
                 if (_isDisposed || dueTime == Timeout.InfiniteTimeSpan)
                     return !_isDisposed;
-                (_due, _period) = (_clock.GetTimestamp() + dueTime.Ticks, period);
+                _due = _clock.GetTimestamp() + dueTime.Ticks;
+                _period = period;
                 Arm();
                 return _clock._armed.Add(this);
             }

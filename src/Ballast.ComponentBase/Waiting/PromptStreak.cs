@@ -28,6 +28,9 @@ public sealed class PromptStreak(int answers, TimeSpan longestGap, TimeProvider 
     public void Answered(bool isGood = true)
     {
         lock (_gate)
-            (_inARow, _answeredAt) = (isGood ? Math.Min(InARow + 1, answers) : 0, time.GetTimestamp());
+        {
+            _inARow = isGood ? Math.Min(InARow + 1, answers) : 0;
+            _answeredAt = time.GetTimestamp();
+        }
     }
 }

@@ -51,10 +51,14 @@ public sealed class AttachDetachController : IController
         _nodeClient = context.Client.Resources<V1Node>();
         _attacher = new(_client);
         _loop = context.Loop<string>("attachdetach", SyncAsync);
-        var (nodes, pods) = (context.Informers.For<V1Node>(), context.Informers.For<V1Pod>());
-        var (claims, attachments) = (context.Informers.For<V1PersistentVolumeClaim>(), context.Informers.For<V1VolumeAttachment>());
-        (_nodes, _claims) = (nodes.Store, claims.Store);
-        (_podsByNode, _podsByClaim) = (pods.ByNode, pods.ByClaim);
+        var nodes = context.Informers.For<V1Node>();
+        var pods = context.Informers.For<V1Pod>();
+        var claims = context.Informers.For<V1PersistentVolumeClaim>();
+        var attachments = context.Informers.For<V1VolumeAttachment>();
+        _nodes = nodes.Store;
+        _claims = claims.Store;
+        _podsByNode = pods.ByNode;
+        _podsByClaim = pods.ByClaim;
         var volumes = context.Informers.For<V1PersistentVolume>();
         _volumes = volumes.Store;
         _volumesByDisk = _volumes.AddIndex("spec.csi", v => v.Spec?.Csi is null ? [] : [new AttachableVolume(v).UniqueName]);

@@ -17,7 +17,8 @@ internal sealed class VolumeAttacher(ResourceClient<V1VolumeAttachment> client)
     /// <returns>False if another node has the volume, or is just getting it.</returns>
     public async Task<bool> TryAttachAsync(AttachableVolume volume, string node, CancellationToken cancel)
     {
-        var (name, attachment) = (volume.UniqueName, volume.On(node));
+        var name = volume.UniqueName;
+        var attachment = volume.On(node);
         if (!volume.IsExclusive)
         {
             await CreateAsync(attachment, cancel);

@@ -21,7 +21,8 @@ internal sealed record BootstrapToken(string Id, string Secret, DateTime? Expira
     /// <summary>Null if the secret is not a valid token: wrong type, a name that does not match its id, or a missing value.</summary>
     public static BootstrapToken? Of(V1Secret secret)
     {
-        var (id, value) = (Text("token-id"), Text("token-secret"));
+        var id = Text("token-id");
+        var value = Text("token-secret");
         if (
             secret.Type != "bootstrap.kubernetes.io/token"
             || id.Length == 0

@@ -62,7 +62,9 @@ internal sealed class RequestedCertificate
 
     private static (int Dns, int Addresses, int Others) Count(X509Extension names)
     {
-        var (dns, addresses, others) = (0, 0, 0);
+        var dns = 0;
+        var addresses = 0;
+        var others = 0;
         var general = new AsnReader(names.RawData, AsnEncodingRules.DER).ReadSequence();
         while (general.HasData)
         {

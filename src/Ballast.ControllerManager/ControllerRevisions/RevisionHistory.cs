@@ -92,7 +92,8 @@ internal sealed class RevisionHistory<T>
     )
     {
         var hash = TemplateText.Hash(RevisionData.Text(template), collisionCount is 0 ? null : collisionCount);
-        var (ns, prefix) = (owner.Metadata.NamespaceProperty, owner.Metadata.Name);
+        var ns = owner.Metadata.NamespaceProperty;
+        var prefix = owner.Metadata.Name;
         var name = $"{(prefix.Length > LongestPrefix ? prefix[..LongestPrefix] : prefix)}-{hash}";
         var labels = new Dictionary<string, string>(template.Metadata?.Labels ?? new Dictionary<string, string>()) { [_hashLabel] = hash };
         try

@@ -105,7 +105,8 @@ public sealed class CronJobController : ObjectController<V1CronJob>
     /// <summary>Null for one that can never be due; the reason is reported.</summary>
     private CronSchedule? ScheduleOf(V1CronJob cronJob)
     {
-        var (name, text) = (cronJob.Spec.TimeZone, cronJob.Spec.Schedule ?? "");
+        var name = cronJob.Spec.TimeZone;
+        var text = cronJob.Spec.Schedule ?? "";
         if (!IsKnown(name))
             return null;
         // The API refuses this form, but a cluster that came from upstream may still have it.
@@ -118,7 +119,8 @@ public sealed class CronJobController : ObjectController<V1CronJob>
                 $"CRON_TZ or TZ used in schedule \"{text}\" is not officially supported, "
                     + "see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/ for more details"
             );
-            (name, text) = (named, rest);
+            name = named;
+            text = rest;
             if (!IsKnown(name))
                 return null;
         }
@@ -150,7 +152,8 @@ public sealed class CronJobController : ObjectController<V1CronJob>
         CancellationToken cancel
     )
     {
-        var (now, since) = (Context.Now, status.LastScheduleTime ?? cronJob.Metadata.CreationTimestamp ?? Context.Now);
+        var now = Context.Now;
+        var since = status.LastScheduleTime ?? cronJob.Metadata.CreationTimestamp ?? Context.Now;
         if (schedule.Next(since, now) is { } next)
         {
             var sleep = next - Context.Now + TimeSpan.FromMilliseconds(100);

@@ -25,7 +25,8 @@ internal sealed class CronSchedule
 
     private CronSchedule(string text, Func<CronExpression, DateTime, DateTime?> next)
     {
-        (_fields, _next) = ([], next);
+        _fields = [];
+        _next = next;
         if (!text.StartsWith(Every, StringComparison.Ordinal))
             _fields = [.. Alternatives(CronText.Normalize(text)).Select(t => CronExpression.Parse(t))];
         else if (GoDuration.TryParse(text[Every.Length..], out var every))

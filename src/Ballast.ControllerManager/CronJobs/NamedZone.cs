@@ -31,7 +31,8 @@ internal sealed class NamedZone
             var from = after + offset;
             if (period.HasStart)
             {
-                var (start, former) = (period.Start.ToDateTimeUtc(), _zone.GetUtcOffset(period.Start - Duration.Epsilon).ToTimeSpan());
+                var start = period.Start.ToDateTimeUtc();
+                var former = _zone.GetUtcOffset(period.Start - Duration.Epsilon).ToTimeSpan();
                 var first = start + (!repeats && former > offset ? former : offset);
                 from = first > from ? first.AddSeconds(-1) : from;
             }

@@ -12,7 +12,9 @@ internal sealed class ScheduleChanges
     /// <returns>Null if this leader has seen no change.</returns>
     public DateTime? Note(V1CronJob cronJob, DateTime now)
     {
-        var (key, uid, schedule) = (ObjectKey.Of(cronJob), cronJob.Metadata.Uid, (cronJob.Spec.Schedule, cronJob.Spec.TimeZone));
+        var key = ObjectKey.Of(cronJob);
+        var uid = cronJob.Metadata.Uid;
+        var schedule = (cronJob.Spec.Schedule, cronJob.Spec.TimeZone);
         var at =
             !_seen.TryGetValue(key, out var last) || last.Uid != uid ? null
             : last.Schedule == schedule ? last.At

@@ -29,7 +29,9 @@ internal sealed class NodePods
     /// <param name="isUpdated">True for a pod of the set's template.</param>
     public NodePods(V1DaemonSet set, IEnumerable<V1Node> nodes, IEnumerable<V1Pod> pods, Func<V1Pod, bool> isUpdated, DateTime now)
     {
-        (_set, _isUpdated, _now) = (set, isUpdated, now);
+        _set = set;
+        _isUpdated = isUpdated;
+        _now = now;
         var byNode = pods.Where(p => !p.IsTerminal || !p.IsTerminating) // those have terminated; cleanup happens elsewhere
             .OrderByDescending(p => !string.IsNullOrEmpty(p.Spec.NodeName))
             .ThenBy(p => p.Metadata.CreationTimestamp)
@@ -63,7 +65,8 @@ internal sealed class NodePods
     /// </param>
     public Step Place(Func<V1Pod, bool> mayDelete)
     {
-        var (create, delete) = (new List<string>(), new List<V1Pod>(_lost));
+        var create = new List<string>();
+        var delete = new List<V1Pod>(_lost);
         foreach (var node in _nodes)
         {
             if (!node.Fit.MayStay)
@@ -108,14 +111,17 @@ internal sealed class NodePods
     /// <summary>During a surge an old pod and a new one, until the new one is available or the old one is not ready any more.</summary>
     private IEnumerable<V1Pod> OutOfPlace(List<V1Pod> running)
     {
-        var (updated, old) = (running.Find(p => _isUpdated(p)), running.Find(p => !_isUpdated(p)));
+        var updated = running.Find(p => _isUpdated(p));
+        var old = running.Find(p => !_isUpdated(p));
         var isReplaced = updated is not null && old is not null && (!old.IsReady || IsAvailable(updated));
         return running.Where(p => p != updated && (p != old || isReplaced));
     }
 
     private Step RollInPlace()
     {
-        var (broken, candidates, unavailable) = (new List<V1Pod>(), new List<V1Pod>(), 0);
+        var broken = new List<V1Pod>();
+        var candidates = new List<V1Pod>();
+        var unavailable = 0;
         foreach (var node in _nodes.Where(n => n.Fit.ShouldRun || n.Pods.Count > 0))
         {
             var only = node.Staying is [var one] ? one : null;
@@ -131,11 +137,16 @@ internal sealed class NodePods
 
     private Step RollWithSurge()
     {
-        var (create, candidates, delete, strays) = (new List<string>(), new List<string>(), new List<V1Pod>(), new List<V1Pod>());
-        var (surging, available) = (0, 0);
+        var create = new List<string>();
+        var candidates = new List<string>();
+        var delete = new List<V1Pod>();
+        var strays = new List<V1Pod>();
+        var surging = 0;
+        var available = 0;
         foreach (var node in _nodes.Where(n => n.Pods.Count > 0))
         {
-            var (updated, old) = (node.Staying.Find(p => _isUpdated(p)), node.Staying.Find(p => !_isUpdated(p)));
+            var updated = node.Staying.Find(p => _isUpdated(p));
+            var old = node.Staying.Find(p => !_isUpdated(p));
             if ((old ?? updated) is { } serving && IsAvailable(serving))
                 available++;
             if (old is null)

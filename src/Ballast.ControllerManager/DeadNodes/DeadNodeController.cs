@@ -44,14 +44,18 @@ internal sealed class DeadNodeController : IController
 
     public DeadNodeController(ControllerContext context, NodeAccess access)
     {
-        (_context, _access, _logger) = (context, access, context.Logs.CreateLogger<DeadNodeController>());
+        _context = context;
+        _access = access;
+        _logger = context.Logs.CreateLogger<DeadNodeController>();
         _nodes = context.Informers.For<V1Node>().Store;
         var configuration = context.Informers.For<V1ConfigMap>(ListScope.One("kube-system", "kubeadm-config"));
         configuration.AddHandler(Check, (_, map) => Check(map));
         _configuration = configuration.Store;
         _leases = new(context, access.Manager);
         _tasks = new(context.Time, _logger);
-        (_reachability, _brake, _started) = (new(context), new(context.Options), context.Time.GetTimestamp());
+        _reachability = new(context);
+        _brake = new(context.Options);
+        _started = context.Time.GetTimestamp();
     }
 
     /// <summary>Up to this size, the probing begins before a Lease is due, so that the verdict is ready when it is late.</summary>

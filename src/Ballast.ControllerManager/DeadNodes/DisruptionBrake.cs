@@ -23,7 +23,8 @@ internal sealed class DisruptionBrake(ControllerManagerOptions options)
         var counted = ZoneEvictions.Counted(nodes);
         var lostByZone = counted.Where(isLost).ToLookup(ZoneEvictions.ZoneOf, node => node.Uid());
         List<string> lost = [.. lostByZone.SelectMany(zone => zone)];
-        var (byCluster, byZone) = (_byCluster.Intersect(lost), _byZone.Intersect(lost));
+        var byCluster = _byCluster.Intersect(lost);
+        var byZone = _byZone.Intersect(lost);
         if (lostByZone.Count > 1 && ZoneEvictions.StateOf(counted.Count - lost.Count, lost.Count, options) != ZoneState.Normal)
             byCluster = [.. lost];
         foreach (var (zone, size) in lost.Count == 0 ? [] : counted.CountBy(ZoneEvictions.ZoneOf))
@@ -36,6 +37,7 @@ internal sealed class DisruptionBrake(ControllerManagerOptions options)
                 _ => byZone,
             };
         }
-        (_byCluster, _byZone) = (byCluster, byZone);
+        _byCluster = byCluster;
+        _byZone = byZone;
     }
 }

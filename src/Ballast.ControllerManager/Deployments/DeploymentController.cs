@@ -138,7 +138,8 @@ public sealed class DeploymentController : ObjectController<V1Deployment>
         var known = deployment.Status.Condition(Conditions.Progressing);
         if (!deployment.HasProgressDeadline || known?.Reason == Conditions.TimedOut)
             return family;
-        var (paused, noted) = (deployment.Spec.Paused == true, known?.Reason == Conditions.Paused);
+        var paused = deployment.Spec.Paused == true;
+        var noted = known?.Reason == Conditions.Paused;
         if (paused == noted)
             return family;
         var condition = paused

@@ -40,7 +40,8 @@ internal sealed class ReplicaSetWriter(
         CancellationToken cancel
     )
     {
-        var (desired, max) = (deployment.Desired, deployment.Desired + deployment.MaxSurge);
+        var desired = deployment.Desired;
+        var max = deployment.Desired + deployment.MaxSurge;
         var from = set.Size;
         if (from == size && Annotations.Desired(set) == desired && Annotations.Max(set) == max)
             return (set, false);
@@ -153,7 +154,8 @@ internal sealed class ReplicaSetWriter(
 
     private static V1ReplicaSet Plan(Family family, long revision)
     {
-        var (deployment, name) = (family.Deployment, family.Deployment.Metadata.Name);
+        var deployment = family.Deployment;
+        var name = family.Deployment.Metadata.Name;
         var hash = PodTemplates.Hash(deployment.Spec.Template, deployment.Status?.CollisionCount);
         var template = deployment.Spec.Template.Metadata ?? new();
         var labels = new Dictionary<string, string>(template.Labels ?? new Dictionary<string, string>())

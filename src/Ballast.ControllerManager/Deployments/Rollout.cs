@@ -60,7 +60,8 @@ internal sealed class Rollout(ReplicaSetWriter writer)
     /// </summary>
     internal static Dictionary<V1ReplicaSet, int> OldSizes(Family family)
     {
-        var (deployment, newest) = (family.Deployment, family.Newest!);
+        var deployment = family.Deployment;
+        var newest = family.Newest!;
         var sizes = new Dictionary<V1ReplicaSet, int>(ReferenceEqualityComparer.Instance);
         var most = family.All.Total(s => s.Size) - deployment.MinAvailable - (newest.Size - newest.Available);
         if (family.ActiveOld.Count == 0 || most <= 0)

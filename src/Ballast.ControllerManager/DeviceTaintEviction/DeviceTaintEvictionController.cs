@@ -34,9 +34,11 @@ public sealed class DeviceTaintEvictionController : IController
     {
         _context = context;
         _client = context.Client.Resources<V1Pod>();
-        var (pods, claims) = (context.Informers.For<V1Pod>(), context.Informers.For<Resourcev1ResourceClaim>());
+        var pods = context.Informers.For<V1Pod>();
+        var claims = context.Informers.For<Resourcev1ResourceClaim>();
         var slices = context.Informers.For<V1ResourceSlice>();
-        (_pods, _claims) = (pods.Store, claims.Store);
+        _pods = pods.Store;
+        _claims = claims.Store;
         _claimsByPool = _claims.AddIndex("pools", c =>
             (c.Status?.Allocation?.Devices?.Results ?? []).Select(d => DeviceTaints.PoolOf(d.Driver, d.Pool)).Distinct()
         );

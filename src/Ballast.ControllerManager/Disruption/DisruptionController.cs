@@ -33,7 +33,8 @@ public sealed class DisruptionController : ObjectController<V1PodDisruptionBudge
 
     private List<ObjectKey> BudgetsOf(V1Pod pod)
     {
-        var (ns, name) = (pod.Metadata.NamespaceProperty, pod.Metadata.Name);
+        var ns = pod.Metadata.NamespaceProperty;
+        var name = pod.Metadata.Name;
         List<ObjectKey> budgets = [.. Items.InNamespace(ns).Selecting(b => LabelSelector.From(b.Spec.Selector), pod.Metadata.Labels)];
         if (budgets.Count > 1)
             Context.Events.Event(

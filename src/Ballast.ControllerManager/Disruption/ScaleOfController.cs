@@ -29,7 +29,8 @@ internal sealed class ScaleOfController(ControllerContext context)
     /// <exception cref="NoScaleException">That is gone, or of a kind without a size.</exception>
     public async Task<ControllerScale> FindAsync(V1Pod pod, CancellationToken cancel)
     {
-        var (ns, controller) = (pod.Metadata.NamespaceProperty, pod.Metadata.ControllerReference!);
+        var ns = pod.Metadata.NamespaceProperty;
+        var controller = pod.Metadata.ControllerReference!;
         var found = KindOf(controller) switch
         {
             ("apps" or "extensions", "ReplicaSet") => OfReplicaSet(ns, controller),

@@ -143,7 +143,9 @@ public sealed class EndpointSliceMirroringController : ObjectController<V1Endpoi
     {
         var slices = new Dictionary<string, V1EndpointSlice>();
         var seen = new HashSet<(string Slice, IPAddress Address, string? Target)>();
-        var (invalid, excess, max) = (0, 0, Context.Options.MirroringMaxEndpointsPerSubset);
+        var invalid = 0;
+        var excess = 0;
+        var max = Context.Options.MirroringMaxEndpointsPerSubset;
         foreach (var subset in endpoints.Subsets ?? [])
         {
             var ports = (subset.Ports ?? [])

@@ -68,7 +68,8 @@ public sealed class EphemeralVolumeController : ObjectController<V1Pod>
     {
         if (ClaimOf(pod, volume) is { } other)
             throw NotOf(pod, other);
-        var (name, template) = (pod.EphemeralClaimName(volume), volume.Ephemeral.VolumeClaimTemplate);
+        var name = pod.EphemeralClaimName(volume);
+        var template = volume.Ephemeral.VolumeClaimTemplate;
         Attempts.Inc();
         try
         {

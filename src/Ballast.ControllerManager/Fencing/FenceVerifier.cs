@@ -64,7 +64,8 @@ internal sealed class FenceVerifier(ControllerContext context, NodeAccess access
 
     public async Task HearAsync(Suspicion suspicion, CancellationToken cancel)
     {
-        var (node, silence) = (suspicion.Node, suspicion.Silence);
+        var node = suspicion.Node;
+        var silence = suspicion.Silence;
         var withdraw = silence.LeftBehind is { } since && _time.GetElapsedTime(since) >= CatchingUp;
         if (withdraw && !silence.IsAllowed && !(silence.IsAllowed = await service.MayBeginAsync(node, Reason, cancel)))
             return;

@@ -41,14 +41,19 @@ internal sealed class FencingController : IController
 
     public FencingController(ControllerContext context, NodeAccess access)
     {
-        (_context, _logger) = (context, context.Logs.CreateLogger<FencingController>());
-        var (nodes, pods) = (context.Informers.For<V1Node>(), context.Informers.For<V1Pod>());
-        (_nodes, _podsByNode) = (nodes.Store, pods.ByNode);
+        _context = context;
+        _logger = context.Logs.CreateLogger<FencingController>();
+        var nodes = context.Informers.For<V1Node>();
+        var pods = context.Informers.For<V1Pod>();
+        _nodes = nodes.Store;
+        _podsByNode = pods.ByNode;
         _marked = nodes.Store.AddIndex(Concerned, node => IsMarked(node) ? [Concerned] : []);
         _optedIn = pods.Store.AddIndex(Concerned, pod => NeedsFencing(pod) ? [Concerned] : []);
         _configuration = context.Informers.For<V1ConfigMap>(ListScope.One("kube-system", "kubeadm-config")).Store;
         _remediations = context.Informers.For<V1ConfigMap>(RemediationLog.Scope).Store;
-        (_leases, _tasks, _peers) = (new(context, access.Manager), new(context.Time, _logger), new(nodes, Random.Shared));
+        _leases = new(context, access.Manager);
+        _tasks = new(context.Time, _logger);
+        _peers = new(nodes, Random.Shared);
         _service = new(context, access.Gate);
         _verifier = new(context, access, _leases, _service);
         _power = new(context, access, _leases, _service);

@@ -19,7 +19,8 @@ internal sealed class PeerChoice
 
     public PeerChoice(Informer<V1Node> nodes, Random random)
     {
-        (_nodes, _random) = (nodes.Store, random);
+        _nodes = nodes.Store;
+        _random = random;
         nodes.AddHandler(
             _ => Interlocked.Increment(ref _topology),
             (was, now) => Interlocked.Add(ref _topology, Summary(was) == Summary(now) ? 0 : 1),
@@ -49,7 +50,8 @@ internal sealed class PeerChoice
 
     private IEnumerable<KubeletAddress> Choose(V1Node node)
     {
-        var (current, zone) = (FencingMarks.PeersOf(node), ZoneEvictions.ZoneOf(node));
+        var current = FencingMarks.PeersOf(node);
+        var zone = ZoneEvictions.ZoneOf(node);
         if (
             current.Count(peer =>
                 _nodes.Get("", peer.Node) is { IsReady: true } other && IsWorker(other) && KubeletAddress.Of(other) == peer

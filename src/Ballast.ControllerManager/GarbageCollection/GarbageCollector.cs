@@ -189,7 +189,9 @@ public sealed class GarbageCollector : IController
         var asked = owners.Select(o => IdentityOf(o, ns)).Where(o => !node.DeletedOwners.Contains(o.Uid) || _live.PlaceOf(o) is not null);
         if (await _live.FindAsync(asked, cancel) is not { } found)
             return null;
-        var (solid, waiting, dangling) = (new List<V1OwnerReference>(), new List<V1OwnerReference>(), new List<V1OwnerReference>());
+        var solid = new List<V1OwnerReference>();
+        var waiting = new List<V1OwnerReference>();
+        var dangling = new List<V1OwnerReference>();
         foreach (var reference in owners)
         {
             if (!found.TryGetValue(IdentityOf(reference, ns), out var owner))

@@ -68,7 +68,8 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         CancellationToken cancel
     )
     {
-        var (ns, reference) = (scaler.Metadata.NamespaceProperty, scaler.Spec.ScaleTargetRef);
+        var ns = scaler.Metadata.NamespaceProperty;
+        var reference = scaler.Spec.ScaleTargetRef;
         GroupVersionResource resource;
         V1Scale scale;
         try
@@ -135,7 +136,9 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
         CancellationToken cancel
     )
     {
-        var (current, min, max) = (scale.Spec?.Replicas ?? 0, scaler.Spec.MinReplicas ?? 1, scaler.Spec.MaxReplicas);
+        var current = scale.Spec?.Replicas ?? 0;
+        var min = scaler.Spec.MinReplicas ?? 1;
+        var max = scaler.Spec.MaxReplicas;
         if (current == 0 && !(ReportsZero ? ScaledToZero.IsOwnDoing(scaler) : min == 0))
         {
             // Somebody else's scaling to zero disables autoscaling.
@@ -216,7 +219,8 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
     /// <summary>The target's pods; null if they cannot be told from others'.</summary>
     private List<V1Pod>? SelectedBy(V2HorizontalPodAutoscaler scaler, V1Scale scale, StatusReport report)
     {
-        var (key, text) = (ObjectKey.Of(scaler), scale.Status?.Selector);
+        var key = ObjectKey.Of(scaler);
+        var text = scale.Status?.Selector;
         if (string.IsNullOrEmpty(text))
         {
             Emit(scaler, EventType.Warning, "SelectorRequired", "selector is required");

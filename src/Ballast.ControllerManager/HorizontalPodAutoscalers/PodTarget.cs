@@ -46,7 +46,8 @@ internal sealed class UtilizationTarget(int percent, IReadOnlyList<V1Pod> pods, 
     public override Measured Compare(IReadOnlyDictionary<string, long> values)
     {
         var known = values.Where(v => _requests.Value.ContainsKey(v.Key)).ToList();
-        var (used, requested) = (known.Total(v => v.Value), known.Total(v => _requests.Value[v.Key]));
+        var used = known.Total(v => v.Value);
+        var requested = known.Total(v => _requests.Value[v.Key]);
         if (requested == 0)
             throw new MetricException("no metrics returned matched known pods");
         var utilization = int.CreateSaturating((Int128)used * 100 / requested);

@@ -17,7 +17,8 @@ internal sealed record Accounts(V1JobStatus Status, List<V1Pod> Counted)
     /// <param name="created">How many pods were created that the tally does not have.</param>
     public static Accounts Of(Tally tally, Outcome? outcome, int created, DateTime now)
     {
-        var (job, old) = (tally.Job, tally.Job.Status ?? new());
+        var job = tally.Job;
+        var old = tally.Job.Status ?? new();
         var tracked = tally.Pods.FindAll(p => p.IsTracked);
         var uids = tracked.Select(p => p.Uid).ToHashSet();
         var (succeeded, moreSucceeded) = Settle(old.UncountedTerminatedPods?.Succeeded, uids);

@@ -46,7 +46,8 @@ internal sealed class IndexSet
 
     public bool Contains(int index)
     {
-        var (low, high) = (0, _ranges.Count);
+        var low = 0;
+        var high = _ranges.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;
@@ -64,7 +65,8 @@ internal sealed class IndexSet
         var count = 0;
         for (var (i, j) = (0, 0); i < _ranges.Count && j < other._ranges.Count; )
         {
-            var (mine, theirs) = (_ranges[i], other._ranges[j]);
+            var mine = _ranges[i];
+            var theirs = other._ranges[j];
             count += Math.Max(0, Math.Min(mine.Last, theirs.Last) - Math.Max(mine.First, theirs.First) + 1);
             if (mine.Last < theirs.Last)
                 i++;

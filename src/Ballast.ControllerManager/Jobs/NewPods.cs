@@ -24,8 +24,10 @@ internal static class NewPods
     /// <param name="failed">The failed pod that it replaces, if each index has its own limit of failures.</param>
     public static V1Pod Indexed(V1Job job, int index, JobPod? failed = null)
     {
-        var (pod, text) = (Plain(job), index.ToString(CultureInfo.InvariantCulture));
-        var (labels, annotations) = (With(pod.Metadata.Labels, text), With(pod.Metadata.Annotations, text));
+        var pod = Plain(job);
+        var text = index.ToString(CultureInfo.InvariantCulture);
+        var labels = With(pod.Metadata.Labels, text);
+        var annotations = With(pod.Metadata.Annotations, text);
         if (job.Spec.BackoffLimitPerIndex is not null)
             CountFailures(annotations, failed);
         var suffix = $"-{text}-";

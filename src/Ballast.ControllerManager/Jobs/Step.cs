@@ -16,7 +16,8 @@ internal sealed record Step(IReadOnlyList<Func<V1Pod>> Create, IReadOnlyList<V1P
 
     public static Step Next(Tally tally, DateTime now)
     {
-        var (job, active) = (tally.Job, tally.Active.Count);
+        var job = tally.Job;
+        var active = tally.Active.Count;
         var wanted = Wanted(tally);
         if (Unwanted(tally, wanted) is { Count: > 0 } surplus)
             return Nothing with { Surplus = surplus };

@@ -94,7 +94,8 @@ public sealed class LegacyTokenCleaner : IController
 
     private async Task CleanAsync(V1Secret secret, string limit, CancellationToken cancel)
     {
-        var (metadata, invalidSince) = (secret.Metadata, Label(secret, InvalidSince));
+        var metadata = secret.Metadata;
+        var invalidSince = Label(secret, InvalidSince);
         try
         {
             if (invalidSince is null || ParseDate(invalidSince) is null)

@@ -40,7 +40,8 @@ public sealed class LoadBalancerController : IController
 
     public LoadBalancerController(ControllerContext context)
     {
-        (_context, _statuses) = (context, new(context));
+        _context = context;
+        _statuses = new(context);
         _loop = context.Loop<string>("load_balancer_address", (_, cancel) => SyncAsync(cancel));
         _services = context.Informers.For<V1Service>();
         _concerned = _services.Store.AddIndex("load-balancer", service => Concerns(service) ? [Everything] : []);
@@ -90,7 +91,8 @@ public sealed class LoadBalancerController : IController
             {
                 // One Service that cannot be written, for a webhook's sake perhaps, must not hold up the others.
                 cancel.ThrowIfCancellationRequested();
-                (_written, failure) = (null, ExceptionDispatchInfo.Capture(e));
+                _written = null;
+                failure = ExceptionDispatchInfo.Capture(e);
             }
         }
         _statuses.ForgetAllBut(all);

@@ -43,7 +43,8 @@ internal sealed class PoolSource : IAddressSource
         var request = new AddressRequest(service);
         var obstacle = request.Fault
             ?? request.Addresses.Select(address => Refusal(service, request, address)).FirstOrDefault(o => o is not null);
-        var (isRefused, given) = (obstacle is not null, new List<IPAddress>());
+        var isRefused = obstacle is not null;
+        var given = new List<IPAddress>();
         foreach (var family in Addresses.FamiliesOf(service))
         {
             // While a request cannot be met, the Service stays reachable where it was, but gets nothing that it did not ask for.

@@ -20,7 +20,8 @@ internal sealed class ServiceStatuses(ControllerContext context)
         Warn(service, assignment is null ? [] : [.. Warnings(assignment, request)]);
         var wasRead = AddressRequest.ConditionOf(service);
         var read = assignment is null ? null : Condition(request, wasRead);
-        var (had, known) = (AssignedAddresses.OriginOf(service) is not null, AssignedAddresses.ConditionOf(service));
+        var had = AssignedAddresses.OriginOf(service) is not null;
+        var known = AssignedAddresses.ConditionOf(service);
         var condition = assignment is null ? null : Condition(assignment, origin, known);
         var balancer = assignment is null && !had ? service.Status?.LoadBalancer : new() { Ingress = Ingress(service, assignment, origin) };
         if (condition == known && read == wasRead && Text(balancer) == Text(service.Status?.LoadBalancer))

@@ -17,7 +17,8 @@ internal sealed class RangePool
     /// <exception cref="ArgumentException">A part would be larger than the whole, or there would be too many.</exception>
     public RangePool(IPNetwork range, int partPrefix)
     {
-        (_range, _partPrefix) = (range, partPrefix);
+        _range = range;
+        _partPrefix = partPrefix;
         _bits = range.BaseAddress.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32;
         if (partPrefix < range.PrefixLength || partPrefix > _bits || partPrefix - range.PrefixLength > 32)
             throw new ArgumentException($"{range} cannot be divided into parts of /{partPrefix}");
@@ -69,8 +70,10 @@ internal sealed class RangePool
     {
         if (other.BaseAddress.AddressFamily != _range.BaseAddress.AddressFamily)
             yield break;
-        var (start, end) = (Number(_range.BaseAddress), Last(_range));
-        var (from, to) = (UInt128.Max(Number(other.BaseAddress), start), UInt128.Min(Last(other), end));
+        var start = Number(_range.BaseAddress);
+        var end = Last(_range);
+        var from = UInt128.Max(Number(other.BaseAddress), start);
+        var to = UInt128.Min(Last(other), end);
         if (from > to)
             yield break;
         for (var part = (long)((from - start) >> (_bits - _partPrefix)); part <= (long)((to - start) >> (_bits - _partPrefix)); part++)

@@ -43,7 +43,8 @@ public sealed class NodeTtlController(ControllerContext context) : ObjectControl
 
     private int Step()
     {
-        var (step, nodes) = (_step, Items.Count);
+        var step = _step;
+        var nodes = Items.Count;
         while (nodes > Steps[step].To)
             step++;
         while (nodes < Steps[step].From)

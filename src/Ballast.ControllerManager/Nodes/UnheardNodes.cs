@@ -88,7 +88,10 @@ internal sealed class UnheardNodes(IKubelets kubelets, IIndex<V1Pod> podsByNode,
             orderby host.ProbedAt
             select (node, host);
         foreach (var (node, host) in due.Take(MostProbes - _late.Values.Count(host => host.Probe is not null)))
-            (host.Probe, host.ProbedAt) = (AskAsync(KubeletAddress.Of(node)!, cancel), time.GetTimestamp());
+        {
+            host.Probe = AskAsync(KubeletAddress.Of(node)!, cancel);
+            host.ProbedAt = time.GetTimestamp();
+        }
     }
 
     /// <summary>A host that is off does not get the time that a slow kubelet does.</summary>

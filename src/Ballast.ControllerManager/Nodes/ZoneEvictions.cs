@@ -64,7 +64,8 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
                 g => g.Key,
                 g =>
                 {
-                    var (ready, all) = (g.Count(n => n.IsReady && isHeard(n)), g.Count());
+                    var ready = g.Count(n => n.IsReady && isHeard(n));
+                    var all = g.Count();
                     return (StateOf(ready, all - ready, options), all);
                 }
             );

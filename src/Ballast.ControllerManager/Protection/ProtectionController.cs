@@ -18,7 +18,8 @@ public abstract class ProtectionController<T> : IController
 
     private protected ProtectionController(ControllerContext context, string name, string finalizer)
     {
-        (Context, _finalizer) = (context, finalizer);
+        Context = context;
+        _finalizer = finalizer;
         _client = context.Client.Resources<T>();
         _loop = context.Loop<string>(name, SyncAsync);
         var informer = context.Informers.For<T>();

@@ -63,7 +63,8 @@ internal sealed class GeneratedClaims(
 
     private async Task<bool> ExistsAsync(V1Pod pod, V1PodResourceClaimStatus known, CancellationToken cancel)
     {
-        var (ns, name) = (pod.Metadata.NamespaceProperty, known.ResourceClaimName);
+        var ns = pod.Metadata.NamespaceProperty;
+        var name = known.ResourceClaimName;
         var claim = claims.Get(ns, name) ?? await client.FindAsync(ns, name, cancel); // the cache may be behind
         if (claim is null)
             _unseen.TryRemove(KeyValuePair.Create(KeyOf(pod, known.Name), name));

@@ -27,9 +27,11 @@ public sealed class ResourceClaimController : IController
         _context = context;
         _podClient = context.Client.Resources<V1Pod>();
         _claimClient = context.Client.Resources<Resourcev1ResourceClaim>();
-        var (pods, claims) = (context.Informers.For<V1Pod>(), context.Informers.For<Resourcev1ResourceClaim>());
+        var pods = context.Informers.For<V1Pod>();
+        var claims = context.Informers.For<Resourcev1ResourceClaim>();
         var templates = context.Informers.For<V1ResourceClaimTemplate>();
-        (_pods, _claims) = (pods.Store, claims.Store);
+        _pods = pods.Store;
+        _claims = claims.Store;
         _podsByClaim = _pods.AddIndex("resourceClaims", p => p.DeviceClaims.Select(c => $"{p.Metadata.NamespaceProperty}/{c.Name}"));
         _podsByTemplate = _pods.AddIndex("resourceClaimTemplates", p =>
             (p.Spec?.ResourceClaims ?? [])

@@ -165,7 +165,8 @@ public sealed class ResourceQuotaController : ObjectController<V1ResourceQuota>
         CancellationToken cancel
     )
     {
-        var (ns, scopes) = (quota.Metadata.NamespaceProperty, Scopes.Of(quota.Spec));
+        var ns = quota.Metadata.NamespaceProperty;
+        var scopes = Scopes.Of(quota.Spec);
         var used = names
             .Where(n => quota.Status?.Used?.ContainsKey(n) == true)
             .ToDictionary(n => n, n => Quantity.Parse(quota.Status.Used[n].ToString()));

@@ -17,7 +17,8 @@ internal static class PublisherMetrics
         var durations = context.Metrics.Histogram($"{publisher}_sync_duration_seconds", "How long syncs took.", (0.001, 15), "code");
         return async (key, cancel) =>
         {
-            var (started, code) = (context.Time.GetTimestamp(), "200");
+            var started = context.Time.GetTimestamp();
+            var code = "200";
             try
             {
                 await sync(key, cancel);

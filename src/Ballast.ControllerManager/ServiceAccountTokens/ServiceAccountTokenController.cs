@@ -36,8 +36,10 @@ public sealed class ServiceAccountTokenController : IController
         _workers = context.Options.Tokens.ConcurrentSyncs;
         _secretClient = context.Client.Resources<V1Secret>();
         _accountClient = context.Client.Resources<V1ServiceAccount>();
-        var (secrets, accounts) = (context.Informers.For<V1Secret>(TokenSecrets.Scope), context.Informers.For<V1ServiceAccount>());
-        (_secrets, _accounts) = (secrets.Store, accounts.Store);
+        var secrets = context.Informers.For<V1Secret>(TokenSecrets.Scope);
+        var accounts = context.Informers.For<V1ServiceAccount>();
+        _secrets = secrets.Store;
+        _accounts = accounts.Store;
         var byAccount = _secrets.AddIndex("account", s => [$"{s.Metadata.NamespaceProperty}/{s.Account}"]);
         _tokens = context.Loop<ObjectKey>("serviceaccount_tokens_secret", SyncAsync);
         _references = context.Loop<Reference>("serviceaccount_tokens_service", RemoveReferenceAsync);
@@ -114,10 +116,8 @@ public sealed class ServiceAccountTokenController : IController
     {
         if (_accounts.Get(reference.Account)?.Secrets?.Any(s => s.Name == reference.Secret) != true)
             return;
-        var (account, name) = (
-            await _accountClient.FindAsync(reference.Account.Namespace, reference.Account.Name, cancel),
-            reference.Secret
-        );
+        var account = await _accountClient.FindAsync(reference.Account.Namespace, reference.Account.Name, cancel);
+        var name = reference.Secret;
         if (
             account?.Secrets?.Any(s => s.Name == name) == true
             && await _secretClient.FindAsync(reference.Account.Namespace, name, cancel) is null // else it was made again

@@ -108,7 +108,8 @@ public sealed class ServiceCidrController : ObjectController<V1ServiceCIDR>
     /// <summary>True if Services have addresses of the range that no other one has.</summary>
     private bool LeavesAddresses(V1ServiceCIDR range)
     {
-        var (own, others) = (NetworksOf(range), Items.List().Where(c => !IsEnding(c)).SelectMany(NetworksOf).ToList());
+        var own = NetworksOf(range);
+        var others = Items.List().Where(c => !IsEnding(c)).SelectMany(NetworksOf).ToList();
         var uncovered = own.Where(n => !others.Exists(o => o.PrefixLength <= n.PrefixLength && o.Contains(n.BaseAddress))).ToList();
         return uncovered.Count > 0
             && _addresses

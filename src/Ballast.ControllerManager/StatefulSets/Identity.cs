@@ -25,7 +25,8 @@ internal static class Identity
         /// <summary>The pod's ordinal; null if its name does not belong to this set.</summary>
         public int? OrdinalOf(V1Pod pod)
         {
-            var (name, prefix) = (pod.Metadata.Name, set.Metadata.Name + "-");
+            var name = pod.Metadata.Name;
+            var prefix = set.Metadata.Name + "-";
             return
                 name.StartsWith(prefix, StringComparison.Ordinal)
                 && int.TryParse(name.AsSpan(prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var ordinal)

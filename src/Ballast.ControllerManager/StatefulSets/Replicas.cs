@@ -28,7 +28,9 @@ internal sealed class Replicas
     /// <param name="mayCreate">False for an ordinal whose claims are about to go with a pod that had it before.</param>
     public Replicas(V1StatefulSet set, IEnumerable<V1Pod> pods, DateTime now, Func<int, bool> mayCreate)
     {
-        (_set, _now, _mayCreate) = (set, now, mayCreate);
+        _set = set;
+        _now = now;
+        _mayCreate = mayCreate;
         foreach (var pod in pods.OrderByDescending(p => set.OrdinalOf(p)))
         {
             if (set.OrdinalOf(pod) is not { } ordinal)

@@ -80,7 +80,8 @@ public sealed class StatefulSetController : ObjectController<V1StatefulSet>
         try
         {
             var replicas = new Replicas(set, pods, Context.Now, ordinal => _claims.AreFree(set, ordinal));
-            var (step, mayScaleDown) = (replicas.Next(update.Metadata.Name), replicas.MayScaleDown);
+            var step = replicas.Next(update.Metadata.Name);
+            var mayScaleDown = replicas.MayScaleDown;
             List<V1Pod> ordered = [.. pods.OrderBy(pod => set.OrdinalOf(pod))];
             var (_, unkept) = await SlowStart.RunAsync(ordered.Count, i => KeepAsync(set, ordered[i], mayScaleDown, cancel));
             // Missing replicas come back whatever fails for others. Nothing that runs is deleted before its claims have their owners.

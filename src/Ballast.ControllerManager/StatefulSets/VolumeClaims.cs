@@ -74,7 +74,8 @@ internal sealed class VolumeClaims
 
     private async Task CreateAsync(V1StatefulSet set, int ordinal, V1PersistentVolumeClaim template, CancellationToken cancel)
     {
-        var (name, pod) = (set.ClaimName(template, ordinal), set.PodName(ordinal));
+        var name = set.ClaimName(template, ordinal);
+        var pod = set.PodName(ordinal);
         var labels = new Dictionary<string, string>(template.Metadata.Labels ?? new Dictionary<string, string>());
         foreach (var (key, value) in set.Spec.Selector.MatchLabels ?? new Dictionary<string, string>())
             labels[key] = value;

@@ -55,7 +55,8 @@ public sealed class StorageVersionMigrator(ControllerContext context)
                 cancel
             );
         var start = ResourceVersions.Parse(migration.Status.ResourceVersion);
-        var (done, reported) = (list.Items.Count(IsDone), Context.Time.GetTimestamp());
+        var done = list.Items.Count(IsDone);
+        var reported = Context.Time.GetTimestamp();
         foreach (var item in list.Items.Where(item => !IsDone(item)))
         {
             if (Items.Get(ObjectKey.Of(migration))?.Metadata.Uid != migration.Metadata.Uid)

@@ -40,7 +40,8 @@ public sealed class TaintEvictionController : IController
         _pods = context.Informers.For<V1Pod>();
         _nodes = context.Informers.For<V1Node>();
         _podsByNode = _pods.ByNode;
-        (_defaults, _early) = (new(context), new(context));
+        _defaults = new(context);
+        _early = new(context);
         _loop = context.Loop<ObjectKey>("taint_eviction", SyncAsync);
         _pods.AddHandler(EnqueueBound, OnPodUpdated, p => _since.TryRemove(p.Metadata.Uid, out _));
         _pods.AddHandler(deleted: gone => _loop.Queue.CancelDelay(ObjectKey.Of(gone)));

@@ -13,7 +13,8 @@ public sealed class VolumeAttributesClassProtection : ProtectionController<V1Vol
     public VolumeAttributesClassProtection(ControllerContext context)
         : base(context, "volumeattributesclass_protection", "kubernetes.io/vac-protection")
     {
-        var (claims, volumes) = (context.Informers.For<V1PersistentVolumeClaim>(), context.Informers.For<V1PersistentVolume>());
+        var claims = context.Informers.For<V1PersistentVolumeClaim>();
+        var volumes = context.Informers.For<V1PersistentVolume>();
         _claims = claims.Store.AddIndex("volumeAttributesClass", ClassesOf);
         _volumes = volumes.Store.AddIndex("volumeAttributesClass", v => [v.Spec.VolumeAttributesClassName ?? ""]);
         claims.AddHandler(null, (old, _) => OnLeft(ClassesOf(old)), gone => OnLeft(ClassesOf(gone)));

@@ -8,7 +8,8 @@ internal static class VolumeMetrics
 {
     public static void Register(ControllerContext context)
     {
-        var (volumes, claims) = (context.Informers.For<V1PersistentVolume>().Store, context.Informers.For<V1PersistentVolumeClaim>().Store);
+        var volumes = context.Informers.For<V1PersistentVolume>().Store;
+        var claims = context.Informers.For<V1PersistentVolumeClaim>().Store;
         foreach (var (state, isBound) in new[] { ("bound", true), ("unbound", false) })
         {
             context.Metrics.Gauge($"pv_collector_{state}_pv_count", $"Number of {state} volumes.", ["storage_class"], () =>

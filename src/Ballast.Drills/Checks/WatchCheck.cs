@@ -18,7 +18,8 @@ internal sealed class WatchCheck
             _evidence.TryAdd(write.Version, write);
         foreach (var change in seen.Sightings.Where(s => s.IsChange))
             _evidence.TryAdd(change.Version, change);
-        (_seen, _changes) = (seen, [.. _evidence.Keys]);
+        _seen = seen;
+        _changes = [.. _evidence.Keys];
     }
 
     public IEnumerable<Breach> Breaches() =>

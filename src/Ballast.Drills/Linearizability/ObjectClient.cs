@@ -52,7 +52,8 @@ internal sealed class ObjectClient(
         {
             using var message = MessageOf(request);
             using var response = await http.SendAsync(message, cancel);
-            var (code, text) = ((int)response.StatusCode, await response.Content.ReadAsStringAsync(cancel));
+            var code = (int)response.StatusCode;
+            var text = await response.Content.ReadAsStringAsync(cancel);
             var body = text.StartsWith('{') ? JsonNode.Parse(text)!.AsObject() : [];
             if (code is 200 or 201 or 404 or 409)
                 return (new(code, Seen(body), body["details"]?["uid"]?.GetValue<string>() ?? ""), null);

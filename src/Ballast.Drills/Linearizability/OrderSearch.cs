@@ -54,7 +54,8 @@ internal sealed class OrderSearch
             var (operation, isEnd) = _moments[i];
             (isEnd ? _ends : _starts)[operation] = i;
             ref var before = ref last[ListOf(operation)];
-            (_next[before], _previous[i]) = (i, before);
+            _next[before] = i;
+            _previous[i] = before;
             before = i;
         }
         foreach (var end in last)

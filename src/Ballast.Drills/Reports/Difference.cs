@@ -14,13 +14,15 @@ public sealed record Difference(string Scenario, string Measure, string Before, 
     /// <summary>Of several rounds the worst counts. A change of at most a quarter, one second or one request is noise.</summary>
     public static IReadOnlyList<Difference> Between(DrillReport before, DrillReport after)
     {
-        var (old, next) = (before.Scenarios.ToLookup(s => s.Scenario), after.Scenarios.ToLookup(s => s.Scenario));
+        var old = before.Scenarios.ToLookup(s => s.Scenario);
+        var next = after.Scenarios.ToLookup(s => s.Scenario);
         return [.. old.Concat(next).Select(s => s.Key).Distinct().SelectMany(name => Of(name, old[name], next[name]))];
     }
 
     private static IEnumerable<Difference> Of(string scenario, IEnumerable<ScenarioResult> before, IEnumerable<ScenarioResult> after)
     {
-        var (was, now) = (VerdictOf(before), VerdictOf(after));
+        var was = VerdictOf(before);
+        var now = VerdictOf(after);
         if (was != now)
             yield return new(
                 scenario,

@@ -16,7 +16,8 @@ internal sealed class BackupRestored()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var (snapshot, time) = (NewFile(stage), stage.Target.Time);
+        var snapshot = NewFile(stage);
+        var time = stage.Target.Time;
         // The backup comes from a follower, which may not have applied the very last writes yet.
         var safe = stage.Seen.Now;
         await stage.PauseAsync(1);
@@ -35,7 +36,9 @@ internal sealed class BackupRestored()
     /// <summary>The hosts must be off. The repair restores the snapshot, which has all writes up to <paramref name="safe"/>.</summary>
     internal static async Task LoseDataAsync(Stage stage, string snapshot, double safe)
     {
-        var (hosts, time, name) = (stage.Up.EtcdHosts, stage.Target.Time, Path.GetFileNameWithoutExtension(snapshot));
+        var hosts = stage.Up.EtcdHosts;
+        var time = stage.Target.Time;
+        var name = Path.GetFileNameWithoutExtension(snapshot);
         stage.Seen.Undone = new(safe, stage.Seen.Now);
         stage.Fault("take away the data of every etcd member");
         stage.Repairs.Add($"restore {snapshot}", RestoreAsync);

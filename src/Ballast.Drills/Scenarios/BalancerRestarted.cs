@@ -16,7 +16,8 @@ internal sealed class BalancerRestarted()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var (cluster, holder) = (stage.Target.Cluster, stage.Parts(StateChange.Balancers, Tone.Leading));
+        var cluster = stage.Target.Cluster;
+        var holder = stage.Parts(StateChange.Balancers, Tone.Leading);
         Stage.Require(stage.Target.HasBuiltinFront, "it needs Ballast's load balancer in front");
         var fronts = cluster.Balancers.Count > 0 ? cluster.Balancers : stage.Target.ControlPlanes;
         Stage.Require(fronts.Count > 1, "it needs two load balancers in front");

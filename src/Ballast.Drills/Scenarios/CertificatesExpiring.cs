@@ -24,7 +24,8 @@ internal sealed class CertificatesExpiring()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var (hosts, time) = (stage.Up.CertificateHosts, stage.Target.Time);
+        var hosts = stage.Up.CertificateHosts;
+        var time = stage.Target.Time;
         await LockAsync(stage, hosts);
         stage.Fault($"replace all certificates with ones that expire in {(Lifetime + stage.Hold).TotalSeconds:0} s");
         stage.Repairs.Add("renew all certificates", () => Renew(lifetime: null));

@@ -51,7 +51,8 @@ internal abstract class EtcdDataDamaged(string name, string description) : Scena
 
     private static async Task RequireSelfRepairAsync(Stage stage)
     {
-        var (api, now) = (stage.Target.Api, stage.Target.Time.GetUtcNow());
+        var api = stage.Target.Api;
+        var now = stage.Target.Time.GetUtcNow();
         Stage.Require((await ClusterObjects.ConfigurationAsync(api, stage.Cancel)).EtcdSelfRepair != false, "etcdSelfRepair is off");
         var log = await RemediationLog.ReadAsync(api, stage.Cancel);
         Stage.Require(log.PauseAt(now) is null, "remediation is paused");

@@ -18,7 +18,9 @@ internal sealed class HolderWithoutApi()
     internal override async Task PlayAsync(Stage stage)
     {
         var address = await PublishAsync(stage);
-        var (application, pods, holder) = (stage.Target.Application!, stage.Target.Api.Resources<V1Pod>(), "");
+        var application = stage.Target.Application!;
+        var pods = stage.Target.Api.Resources<V1Pod>();
+        var holder = "";
         await stage.UntilAsync($"a worker serves {address}", async cancel =>
             await application.AnswersSteadilyAsync(address, cancel)
             && stage.Target.Workers.Contains(holder = stage.Target.Cluster.HolderOf(address.Address) ?? "")
@@ -50,7 +52,8 @@ internal sealed class HolderWithoutApi()
             "it needs a pool of addresses on the hosts' link"
         );
 
-        var (services, ns) = (stage.Target.Api.Resources<V1Service>(), stage.Sandbox.Namespace);
+        var services = stage.Target.Api.Resources<V1Service>();
+        var ns = stage.Sandbox.Namespace;
         stage.Cleanups.Add("give the address back", () => SetTypeAsync("NodePort", CancellationToken.None));
         var service = await SetTypeAsync("LoadBalancer", stage.Cancel);
         await stage.UntilAsync("the application has an address", async cancel =>

@@ -19,7 +19,8 @@ internal sealed class KubeletsNotStarted()
         _ = stage.Up; // On machines it would end nearly all of the users' pods.
         stage.RequireHostsThatVanish();
         var survivor = stage.Pick(await stage.ApplicationHostsAsync());
-        var (application, victims) = (stage.Target.Application!, stage.Target.Workers.Except([survivor]).ToList());
+        var application = stage.Target.Application!;
+        var victims = stage.Target.Workers.Except([survivor]).ToList();
 
         await stage.PowerOffAsync(victims);
         foreach (var host in victims)

@@ -19,7 +19,8 @@ internal sealed class NamespaceDeleted()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var (api, host) = (stage.Target.Api, stage.Up.First);
+        var api = stage.Target.Api;
+        var host = stage.Up.First;
         Stage.Require(stage.Target.Application is { Answers: true }, "it needs a worker that runs containers");
         Stage.Require(await HelmRelease.KeepsDeletedVolumesAsync(api, stage.Cancel), "the StorageClass local-path keeps no deleted volume");
         var undo = new ClusterUndo(await BackupDamaged.StartChangeLogAsync(stage), api, host, new(), stage, stage.Target.Time);

@@ -27,7 +27,8 @@ internal sealed class TenantFlood()
         tenant.DefaultRequestVersion = HttpVersion.Version20;
         tenant.DefaultRequestHeaders.Authorization = new("Bearer", token);
         var list = new Uri(stage.Target.Api.BaseUri, $"api/v1/namespaces/{stage.Sandbox.Namespace}/configmaps");
-        var (served, throttled) = (0, 0);
+        var served = 0;
+        var throttled = 0;
 
         stage.Fault("start the flood");
         await using (var flood = new Loops(stage.Seen, stage.Target.Time))
@@ -58,7 +59,8 @@ internal sealed class TenantFlood()
         for (var i = 0; i < 3; i++)
             await api.Resources<V1ConfigMap>().CreateAsync(new() { Metadata = sandbox.Metadata($"bulk-{i}"), Data = data }, cancel);
 
-        var (accounts, tenant) = (api.Resources<V1ServiceAccount>(), sandbox.Metadata("tenant"));
+        var accounts = api.Resources<V1ServiceAccount>();
+        var tenant = sandbox.Metadata("tenant");
         var binding = new V1RoleBinding
         {
             Metadata = tenant,

@@ -21,7 +21,8 @@ internal sealed class WebhookDead()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var (api, name) = (stage.Target.Api, stage.Sandbox.Namespace);
+        var api = stage.Target.Api;
+        var name = stage.Sandbox.Namespace;
         var webhooks = api.Resources<V1ValidatingWebhookConfiguration>();
         stage.Fault("register a webhook whose Service does not exist");
         stage.Repairs.Add($"delete the ValidatingWebhookConfiguration {name}", () => stage.InsistAsync(async cancel =>

@@ -19,7 +19,8 @@ internal sealed class WorkerLost()
     {
         var host = stage.Pick(await stage.ApplicationHostsAsync());
         await stage.RequireDeadNodeEvictionAsync();
-        var (pods, ns) = (stage.Target.Api.Resources<V1Pod>(), stage.Sandbox.Namespace);
+        var pods = stage.Target.Api.Resources<V1Pod>();
+        var ns = stage.Sandbox.Namespace;
         var name = await CreateStatefulPodAsync(stage, host);
         await stage.UntilAsync("a StatefulSet runs there", async cancel =>
             (await pods.GetAsync(ns, name, cancel)).Status?.Phase == "Running"
@@ -37,7 +38,8 @@ internal sealed class WorkerLost()
 
     private static async Task<string> CreateStatefulPodAsync(Stage stage, string host)
     {
-        var (sets, metadata) = (stage.Target.Api.Resources<V1StatefulSet>(), stage.Sandbox.Metadata("stateful"));
+        var sets = stage.Target.Api.Resources<V1StatefulSet>();
+        var metadata = stage.Sandbox.Metadata("stateful");
         var labels = new Dictionary<string, string> { ["app"] = metadata.Name };
         var template = new V1PodTemplateSpec
         {

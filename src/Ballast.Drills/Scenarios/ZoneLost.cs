@@ -22,7 +22,8 @@ internal sealed class ZoneLost()
 
     internal override async Task PlayAsync(Stage stage)
     {
-        var (target, running) = (stage.Target, await stage.ApplicationHostsAsync());
+        var target = stage.Target;
+        var running = await stage.ApplicationHostsAsync();
         var zones = target
             .Layout.Hosts.GroupBy(h => h.Zone, h => h.Name)
             .Where(zone => zone.Intersect(running).Count() == 1 && target.ControlPlanes.Except(zone).Any())

@@ -57,10 +57,12 @@ internal sealed record FaultPlanner(
     public IReadOnlyList<PlannedFault> Draw(Random random)
     {
         List<PlannedFault> drawn = [];
-        var (count, from) = (random.Next(FewestFaults, MostFaults + 1), 0.0);
+        var count = random.Next(FewestFaults, MostFaults + 1);
+        var from = 0.0;
         for (var i = 0; i < count; i++, from += random.NextDouble() * LongestGap)
         {
-            var (start, until) = (from, from + ShortestFault + random.NextDouble() * (LongestFault - ShortestFault));
+            var start = from;
+            var until = from + ShortestFault + random.NextDouble() * (LongestFault - ShortestFault);
             var kinds = Candidates()
                 .Select(fault => fault with { From = start, Until = until })
                 .Where(fault => !drawn.Exists(fault.Collides) && IsWithinBudget([.. drawn, fault]))

@@ -25,8 +25,13 @@ internal sealed class Series(string unit, long noise)
     public void Add(TimeSpan at, long value, string life = "")
     {
         if (_life is not null && _life != life)
-            (_longestBefore, _samples, _restarts) = (Longest(), [], _restarts + 1);
-        (_life, _latest) = (life, value);
+        {
+            _longestBefore = Longest();
+            _samples = [];
+            _restarts = _restarts + 1;
+        }
+        _life = life;
+        _latest = value;
         _samples.Add((at, value));
         if (_samples.Count > MostSamples)
             Thin();
@@ -40,7 +45,8 @@ internal sealed class Series(string unit, long noise)
         if (warm.Count < FewestSamples)
             return trend;
 
-        var (start, span) = (warm[0].At, warm[^1].At - warm[0].At);
+        var start = warm[0].At;
+        var span = warm[^1].At - warm[0].At;
         var floors = warm.GroupBy(s => Math.Min(2, (int)((s.At - start) / span * 3)), s => s.Value).Select(third => third.Min()).ToList();
         if (floors is not [var first, var middle, var last])
             return trend;
@@ -65,7 +71,8 @@ internal sealed class Series(string unit, long noise)
     /// <summary>Keeps the lowest of each stretch of time.</summary>
     private void Thin()
     {
-        var (start, stretch) = (_samples[0].At, LengthOf(_samples) / (MostSamples / 2));
+        var start = _samples[0].At;
+        var stretch = LengthOf(_samples) / (MostSamples / 2);
         _samples = [.. _samples.GroupBy(s => (int)((s.At - start) / stretch)).Select(near => (near.First().At, near.Min(s => s.Value)))];
     }
 }

@@ -50,7 +50,8 @@ internal sealed class SoakRound() : Scenario("soak", "Random faults overlap, wit
     /// <returns>What undoes it.</returns>
     private static async Task<IReadOnlyList<Repair>> TryInjectAsync(Stage stage, FaultPlanner planner, PlannedFault fault)
     {
-        var (before, injected) = (stage.Repairs.Pending, stage.Seen.Faults);
+        var before = stage.Repairs.Pending;
+        var injected = stage.Seen.Faults;
         try
         {
             await InjectAsync(stage, planner, fault);

@@ -34,8 +34,10 @@ internal static class FalsePositiveWatch
         {
             if (stage.Target.Application is not { } application)
                 return;
-            var (sets, ns) = (stage.Target.Api.Resources<V1ReplicaSet>(), stage.Sandbox.Namespace);
-            var (app, beside) = (stage.Sandbox.Metadata("bystander").Name, await application.ReadyPodsAsync(stage.Cancel));
+            var sets = stage.Target.Api.Resources<V1ReplicaSet>();
+            var ns = stage.Sandbox.Namespace;
+            var app = stage.Sandbox.Metadata("bystander").Name;
+            var beside = await application.ReadyPodsAsync(stage.Cancel);
             stage.Cleanups.Add("delete the bystanders", () =>
                 sets.DeleteCollectionAsync(new(ns, $"app={app}"), null, CancellationToken.None)
             );
@@ -72,7 +74,8 @@ internal static class FalsePositiveWatch
         /// <summary>Only the drill's own pods count: others may end for reasons of their own.</summary>
         private async Task<ClusterSnapshot> SnapshotAsync()
         {
-            var (target, cancel) = (stage.Target, stage.Cancel);
+            var target = stage.Target;
+            var cancel = stage.Cancel;
             var pods = await target.Api.Resources<V1Pod>().ListAsync(new(stage.Sandbox.Namespace, "app"), cancel);
             return new(
                 [.. pods.Items.Where(pod => pod.Metadata.DeletionTimestamp is null && IsOfThisScenario(pod.GetLabel("app")))],

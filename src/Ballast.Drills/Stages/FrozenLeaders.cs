@@ -13,7 +13,8 @@ internal static class FrozenLeaders
         /// </summary>
         public async Task UntilReplaceableAsync(params string[] components)
         {
-            var (api, time) = (stage.Target.Api, stage.Target.Time);
+            var api = stage.Target.Api;
+            var time = stage.Target.Time;
             var log = await RemediationLog.ReadAsync(api, stage.Cancel);
             Stage.Require(log.PauseAt(time.GetUtcNow()) is null, "remediation is paused");
             await stage.UntilAsync("the leaders have settled", async cancel =>

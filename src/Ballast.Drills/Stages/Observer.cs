@@ -46,7 +46,8 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
 
     private void Leader(V1Lease lease)
     {
-        var (name, holder) = (lease.Metadata.Name, lease.Spec.HolderIdentity);
+        var name = lease.Metadata.Name;
+        var holder = lease.Spec.HolderIdentity;
         if (string.IsNullOrEmpty(holder))
         {
             seen.Observe(StateChange.Leaders, name, "nobody", Tone.Bad);
@@ -92,7 +93,8 @@ internal sealed class Observer(Target target, Recording seen) : IAsyncDisposable
 
     private void Poll(string group, string part, Func<CancellationToken, Task<(string, Tone)>> ask) => _loops.Repeat(Pause, async stop =>
         {
-            var (state, tone) = ("no answer", Tone.Bad);
+            var state = "no answer";
+            var tone = Tone.Bad;
             await Outage.OfAsync(async cancel => (state, tone) = await ask(cancel), Timeout, target.Time, stop);
             if (!stop.IsCancellationRequested)
                 seen.Observe(group, part, state, tone);

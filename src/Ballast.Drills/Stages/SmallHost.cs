@@ -13,7 +13,8 @@ internal sealed class SmallHost
     public SmallHost(Host host)
     {
         var first = new HostProcesses(host.Paths).List()[0];
-        (_host, _origin) = (host, Cgroup.OfMemory($"{first.Id}") ?? throw new UnplayableException("this machine has no cgroups"));
+        _host = host;
+        _origin = Cgroup.OfMemory($"{first.Id}") ?? throw new UnplayableException("this machine has no cgroups");
         // With v2, a group that has processes cannot limit the memory of its children.
         Group = (_origin.IsV2 ? new("/") : _origin).Child($"ballast-drill-{first.Id}");
     }

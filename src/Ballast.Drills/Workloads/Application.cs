@@ -105,7 +105,8 @@ internal sealed class Application(ApiClient api, string ns, string? image, IRead
         };
         await api.Resources<V1Deployment>().CreateAsync(new() { Metadata = metadata, Spec = deployment }, cancel);
         var made = await api.Resources<V1Service>().CreateAsync(new() { Metadata = metadata, Spec = service }, cancel);
-        (_nodePort, _relayNodePort) = (made.Spec.Ports[0].NodePort!.Value, made.Spec.Ports[1].NodePort!.Value);
+        _nodePort = made.Spec.Ports[0].NodePort!.Value;
+        _relayNodePort = made.Spec.Ports[1].NodePort!.Value;
     }
 
     /// <summary>Sends requests to a worker other than these, as a load balancer in front of the node ports would.</summary>

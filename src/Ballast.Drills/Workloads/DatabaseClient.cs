@@ -29,7 +29,9 @@ internal sealed class DatabaseClient(string password) : IDisposable
     private async Task<List<string>> RunAsync(IPEndPoint member, string sql, CancellationToken cancel)
     {
         var connection = _idle.TryRemove(member, out var idle) ? idle : new($"Host={member};Password={password};{Settings}");
-        var (values, notices, isKept) = (new List<string>(), new List<string>(), false);
+        var values = new List<string>();
+        var notices = new List<string>();
+        var isKept = false;
         connection.Notice += Note;
         try
         {

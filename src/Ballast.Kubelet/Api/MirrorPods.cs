@@ -37,7 +37,12 @@ internal sealed class MirrorPods
         ILogger<MirrorPods> logger
     )
     {
-        (_workers, _pods, _client, _node, _time, _logger) = (workers, pods, api.Resources<V1Pod>(), node, time, logger);
+        _workers = workers;
+        _pods = pods;
+        _client = api.Resources<V1Pod>();
+        _node = node;
+        _time = time;
+        _logger = logger;
         statuses.Changed += uid =>
         {
             if (statuses.Find(uid) is null or { Pod.IsStatic: true })

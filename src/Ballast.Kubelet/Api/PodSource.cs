@@ -18,7 +18,9 @@ internal sealed class PodSource
 
     public PodSource(ApiClient api, string nodeName, PodWorkers workers, IRuntime runtime, TimeProvider time, ILoggerFactory logs)
     {
-        (_workers, _runtime, _logger) = (workers, runtime, logs.CreateLogger<PodSource>());
+        _workers = workers;
+        _runtime = runtime;
+        _logger = logs.CreateLogger<PodSource>();
         Informer = new Informer<V1Pod>(
             api.Resources<V1Pod>(),
             new ListScope(FieldSelector: $"spec.nodeName={nodeName}"),

@@ -38,7 +38,10 @@ internal sealed class PodStatusReporter : IDisposable
         ILogger<PodStatusReporter> logger
     )
     {
-        (_statuses, _volumes, _pods, _logger) = (statuses, volumes, pods, logger);
+        _statuses = statuses;
+        _volumes = volumes;
+        _pods = pods;
+        _logger = logger;
         _client = api.Resources<V1Pod>();
         _queue = new RateLimitingQueue<string>("pod_status", time);
         statuses.Changed += _queue.Add;

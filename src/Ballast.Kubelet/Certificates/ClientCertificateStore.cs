@@ -61,7 +61,8 @@ internal sealed class ClientCertificateStore(string kubeconfigPath, string rootF
     {
         var file = ConfigurationFile.Read(kubeconfigPath);
         var kubeconfig = new KubeconfigDocument(file);
-        var (user, before) = (kubeconfig.CurrentUser, kubeconfig.Root.Value?.ToJsonString());
+        var user = kubeconfig.CurrentUser;
+        var before = kubeconfig.Root.Value?.ToJsonString();
         if (!user.IsSet)
             user.Refuse("the current context has no user whose certificate could be replaced");
         file.Check(problems => new IOException(problems));

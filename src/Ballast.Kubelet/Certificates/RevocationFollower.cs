@@ -21,7 +21,8 @@ internal sealed class RevocationFollower(ApiClient api, RevocationList revocatio
     {
         for (var failures = 1; ; failures++)
         {
-            var (began, backoff) = (time.GetTimestamp(), Retries);
+            var began = time.GetTimestamp();
+            var backoff = Retries;
             try
             {
                 await FollowAsync(stop);

@@ -12,7 +12,8 @@ internal sealed class ServingCertificateStore
 
     public ServingCertificateStore(string rootFolder, ILogger logger)
     {
-        (_file, _logger) = (Path.Combine(rootFolder, "pki", "kubelet-server-current.pem"), logger);
+        _file = Path.Combine(rootFolder, "pki", "kubelet-server-current.pem");
+        _logger = logger;
         Load();
     }
 
@@ -27,7 +28,10 @@ internal sealed class ServingCertificateStore
         try
         {
             if (File.ReadAllText(_file) is var text && text != _loaded)
-                (Active, _loaded) = (X509Certificate2.CreateFromPem(text, text), text);
+            {
+                Active = X509Certificate2.CreateFromPem(text, text);
+                _loaded = text;
+            }
             return Active;
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)

@@ -245,7 +245,8 @@ internal sealed class KubeletFlags(Settings settings)
             endpoint => endpoint == "" || endpoint == _runtime.Value,
             "is not supported: images come from the pod runtime"
         );
-        var (resources, logs) = (_resources.Read(), Folder(_logs));
+        var resources = _resources.Read();
+        var logs = Folder(_logs);
         return new KubeletOptions(
             NodeName: (_hostname.Value.Length > 0 ? _hostname.Value : Dns.GetHostName()).Trim().ToLowerInvariant(),
             nodeIP,

@@ -80,7 +80,8 @@ internal sealed class NodeFlags(Settings settings)
     {
         if (text.LastIndexOf(':') is not (> 0 and var colon))
             throw new FormatException($"\"{text}\" is not key=value:effect");
-        var (pair, effect) = (text[..colon].Split('=', 2), text[(colon + 1)..]);
+        var pair = text[..colon].Split('=', 2);
+        var effect = text[(colon + 1)..];
         if (effect is not ("NoSchedule" or "PreferNoSchedule" or "NoExecute"))
             _taints.Warn($"a new Node with \"{text}\" will be refused: the effect must be NoSchedule, PreferNoSchedule or NoExecute");
         return new()

@@ -117,9 +117,16 @@ internal sealed class Settings(FlagSet flags)
         {
             var written = field is { IsSet: true } ? read(field) : null;
             if (flag is { IsSet: true })
-                (setting.Value, setting.IsSet) = (flag.Value, true);
+            {
+                setting.Value = flag.Value;
+                setting.IsSet = true;
+            }
             else if (written is not null)
-                (setting.Value, setting.IsSet, setting.Field) = ((T)written, true, field);
+            {
+                setting.Value = (T)written;
+                setting.IsSet = true;
+                setting.Field = field;
+            }
             else if (flag is null)
                 setting.Field = field;
         });

@@ -170,7 +170,8 @@ internal sealed class ArchiveReader
         {
             var content = Open(Find(file));
             var magic = (content.ReadByte(), content.ReadByte());
-            var (isGzip, isZstd) = (magic == (0x1f, 0x8b), magic == (0x28, 0xb5));
+            var isGzip = magic == (0x1f, 0x8b);
+            var isZstd = magic == (0x28, 0xb5);
             // Only containerd can unpack zstd.
             if (!isZstd && await DigestAsync(Find(file), isGzip, cancel) != id)
                 throw Changed(file);

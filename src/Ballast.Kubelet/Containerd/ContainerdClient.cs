@@ -61,7 +61,8 @@ internal sealed class ContainerdClient(CriConnection cri, string? lease = null)
     /// <summary>Runs <paramref name="work"/> with a lease. Afterwards containerd collects whatever nothing refers to.</summary>
     public async Task WithLeaseAsync(Func<ContainerdClient, Task> work, CancellationToken cancel)
     {
-        var (leases, id) = (new Wire.Leases.LeasesClient(_calls), $"ballast-{Guid.NewGuid():N}");
+        var leases = new Wire.Leases.LeasesClient(_calls);
+        var id = $"ballast-{Guid.NewGuid():N}";
         var expiry = TimeProvider.System.GetUtcNow().AddDays(1).ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
         await leases
             .CreateAsync(new() { Id = id, Labels = { ["containerd.io/gc.expire"] = expiry } }, cancellationToken: cancel)

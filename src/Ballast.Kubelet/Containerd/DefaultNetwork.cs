@@ -25,7 +25,8 @@ internal static class DefaultNetwork
         )
             return;
         // containerd uses the first file by name. Ours sorts last, so that any other wins.
-        var (generated, ours) = (Path.Combine(folder, "10-containerd-net.conflist"), Path.Combine(folder, BridgeNetwork.FileName));
+        var generated = Path.Combine(folder, "10-containerd-net.conflist");
+        var ours = Path.Combine(folder, BridgeNetwork.FileName);
         if (File.Exists(generated))
             File.Move(generated, ours, overwrite: true);
         if (File.Exists(ours))

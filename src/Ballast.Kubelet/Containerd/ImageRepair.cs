@@ -62,7 +62,8 @@ internal sealed class ImageRepair(CriConnection connection, ILogger logger)
     {
         if (journal.Interrupted() is not [_, ..] pulls)
             return;
-        var (snapshotter, since) = (await _client.SnapshotterAsync(cancel), pulls.Min(pull => pull.Start));
+        var snapshotter = await _client.SnapshotterAsync(cancel);
+        var since = pulls.Min(pull => pull.Start);
         var all = await AllAsync(_client.Snapshots.List(new() { Snapshotter = snapshotter }, cancellationToken: cancel), cancel);
         // The newest first, since a snapshot with children cannot be removed.
         var suspects = all.SelectMany(part => part.Info)

@@ -48,10 +48,12 @@ internal sealed class MergedConfiguration(string path, string dropIns, ILogger l
     /// <exception cref="UsageException">A drop-in is not TOML.</exception>
     public void Write(string defaults)
     {
-        var (ours, theirs) = (Parse(defaults, path), ReadDropIns());
+        var ours = Parse(defaults, path);
+        var theirs = ReadDropIns();
         YieldToAlternatives(Table(ours, "plugins", Cri), Table(theirs, "plugins", Cri));
         var runc = Table(ours, "plugins", Cri, "containerd", "runtimes", "runc", "options");
-        var (state, isSystemd) = (runc["Root"], runc["SystemdCgroup"]);
+        var state = runc["Root"];
+        var isSystemd = runc["SystemdCgroup"];
         Merge(ours, theirs);
         foreach (var (handler, options) in RuncOptions(ours))
         {

@@ -51,7 +51,8 @@ internal static class PauseImage
         {
             if ((await leased.Snapshots.ViewAsync(view, cancellationToken: cancel).Answer(cancel)).Mounts is not [{ Type: "bind" } layer])
                 return;
-            var (file, program) = (Path.Combine(layer.Source, "pause"), PauseProgram.For(RuntimeInformation.ProcessArchitecture));
+            var file = Path.Combine(layer.Source, "pause");
+            var program = PauseProgram.For(RuntimeInformation.ProcessArchitecture);
             if (File.Exists(file) && (await File.ReadAllBytesAsync(file, cancel)).SequenceEqual(program))
                 return;
             logger.LogWarning("Writing the damaged pause program again {File}", file);

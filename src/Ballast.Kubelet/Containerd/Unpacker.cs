@@ -49,7 +49,8 @@ internal sealed class Unpacker(ContainerdClient client, string snapshotter)
 
     private async Task ApplyAsync(Layer layer, string parent, CancellationToken cancel)
     {
-        var (key, name) = ($"extract-{Guid.NewGuid():N} {layer.On(parent)}", layer.On(parent));
+        var key = $"extract-{Guid.NewGuid():N} {layer.On(parent)}";
+        var name = layer.On(parent);
         var draft = await client
             .Snapshots.PrepareAsync(
                 new()

@@ -34,7 +34,9 @@ internal sealed class CpuAssignments : IResourceManager
 
     public CpuAssignments(StaticCpuPolicy policy, CriRuntime runtime, PodEnvironment environment)
     {
-        (_policy, _runtime, _environment) = (policy, runtime, environment);
+        _policy = policy;
+        _runtime = runtime;
+        _environment = environment;
         _logger = environment.Logs.CreateLogger<CpuAssignments>();
         _path = Path.Combine(environment.Folders.Root, "cpu_manager_state");
         _assigned = CheckpointFile.Read(_path, (Checkpoint file) => StillValid(file), _logger)

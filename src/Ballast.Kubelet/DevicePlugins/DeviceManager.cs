@@ -22,7 +22,8 @@ internal sealed class DeviceManager : IResourceManager
 
     public DeviceManager(PodEnvironment environment)
     {
-        (_environment, _folder) = (environment, Path.Combine(environment.Folders.Root, "device-plugins"));
+        _environment = environment;
+        _folder = Path.Combine(environment.Folders.Root, "device-plugins");
         var logger = environment.Logs.CreateLogger<DeviceManager>();
         var checkpoint = DeviceCheckpoint.Read(_folder, logger);
         _allocations = [.. checkpoint?.PodDeviceEntries ?? []];
@@ -195,7 +196,8 @@ internal sealed class DeviceManager : IResourceManager
 
     private ContainerEdits With(ContainerEdits edits, DeviceAllocation allocation)
     {
-        var (answer, paths) = (allocation.Response, _environment.HostPaths);
+        var answer = allocation.Response;
+        var paths = _environment.HostPaths;
         var mounts = answer.Mounts.Select(m => new VolumeMount(paths.ToMachine(m.HostPath), m.ContainerPath, m.ReadOnly));
         var devices = answer.Devices.Select(d => new VolumeMount(d.HostPath, d.ContainerPath, IsDevice: true)
         {

@@ -58,7 +58,8 @@ internal sealed class DraDrivers(ApiClient? api, PodEnvironment environment) : I
 
     private async Task WipeAsync(string driver, CancellationToken cancel)
     {
-        var (slices, ofNode) = (api!.Resources<V1ResourceSlice>(), $"spec.nodeName={environment.NodeName}");
+        var slices = api!.Resources<V1ResourceSlice>();
+        var ofNode = $"spec.nodeName={environment.NodeName}";
         var drivers =
             driver == AnyDriver ? (await slices.ListAsync(new(FieldSelector: ofNode), cancel)).Items.Select(s => s.Spec.Driver) : [driver];
         foreach (var gone in drivers.Except(_all.Select(d => d.Name)))

@@ -27,9 +27,12 @@ internal sealed class DraManager : IResourceManager
     /// <param name="api">Null without an API server.</param>
     public DraManager(ApiClient? api, PodEnvironment environment)
     {
-        (_api, _events, _checkpoint) = (api, environment.Events, new(environment.Folders.Root));
+        _api = api;
+        _events = environment.Events;
+        _checkpoint = new(environment.Folders.Root);
         _claims = _checkpoint.Read(environment.Logs.CreateLogger<DraManager>()).ToImmutableDictionary(c => Key(c.Namespace, c.ClaimName));
-        (Drivers, _time) = (new(api, environment), environment.Time);
+        Drivers = new(api, environment);
+        _time = environment.Time;
     }
 
     public DraDrivers Drivers { get; }
@@ -80,7 +83,8 @@ internal sealed class DraManager : IResourceManager
     {
         if (claims.Count == 0)
             return;
-        var (started, isError) = (_time.GetTimestamp(), "true");
+        var started = _time.GetTimestamp();
+        var isError = "true";
         try
         {
             foreach (var claim in claims)

@@ -80,7 +80,8 @@ internal sealed class FenceGuard(
     /// <summary>Each answer counts as it arrives, so a peer that is silent holds nothing up.</summary>
     private async Task<List<string>> AskAsync(IReadOnlyList<KubeletAddress> peers, CancellationToken cancel)
     {
-        var (sent, granted) = (time.GetTimestamp(), new List<string>());
+        var sent = time.GetTimestamp();
+        var granted = new List<string>();
         await Task.WhenAll(
             peers.Select(async peer =>
             {

@@ -15,7 +15,8 @@ internal sealed class LabWatchdog : IWatchdog
 
     public LabWatchdog(string root, TimeProvider time)
     {
-        (_root, _time) = (root, time);
+        _root = root;
+        _time = time;
         // Such a host has no /run that a boot would empty.
         if (Directory.Exists(Folder) && !IsRunning())
             Directory.Delete(Folder, recursive: true);

@@ -19,7 +19,9 @@ internal sealed class NodeFence
     /// <param name="watchdog">Null if the host has none. It then makes no promise.</param>
     public NodeFence(IWatchdog? watchdog, TimeProvider time, ILogger logger)
     {
-        (_watchdog, _time, _fence) = (watchdog, time, new(time));
+        _watchdog = watchdog;
+        _time = time;
+        _fence = new(time);
         if (watchdog is null || CheckpointFile.Read<string[], FencingPromise[]>(Checkpoint, Parse, logger) is not [_, ..] kept)
             return;
         _fence.Resume(kept);

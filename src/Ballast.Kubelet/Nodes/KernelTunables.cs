@@ -33,7 +33,8 @@ internal static class KernelTunables
     {
         foreach (var (name, value) in Wanted)
         {
-            var (file, setting) = (Path.Combine(folder, name), $"{name.Replace('/', '.')}={value}");
+            var file = Path.Combine(folder, name);
+            var setting = $"{name.Replace('/', '.')}={value}";
             try
             {
                 var old = File.ReadAllText(file).Trim();

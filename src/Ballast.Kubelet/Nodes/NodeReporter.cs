@@ -65,7 +65,8 @@ internal sealed class NodeReporter(
         Emit("Starting", "Starting kubelet.");
         while (true)
         {
-            var (changed, watched) = (builder.Changed, Watch?.Changed);
+            var changed = builder.Changed;
+            var watched = Watch?.Changed;
             var wait = options.Node.StatusUpdateFrequency;
             try
             {
@@ -189,7 +190,8 @@ internal sealed class NodeReporter(
             var isUsed = await runtime.UsePodCidrAsync(string.Join(',', ranges), NodeMtu.Parse(mtu), cancel);
             foreach (var lost in isUsed ? _podCidrs.Except(ranges) : [])
                 PodRangeLost?.Invoke(IPNetwork.Parse(lost));
-            (_podCidrs, _mtuLabel) = (ranges, mtu);
+            _podCidrs = ranges;
+            _mtuLabel = mtu;
             return true;
         }
         catch (Exception e) when (e is RuntimeException or IOException or JsonException)

@@ -70,7 +70,8 @@ internal sealed class NodeShutdown(
 
     private async Task EndAsync(ShutdownGroup group, CancellationToken cancel)
     {
-        var (within, ending) = (group.GracePeriod, workers.Active.Where(worker => IsOfGroup(worker.Pod)).ToList());
+        var within = group.GracePeriod;
+        var ending = workers.Active.Where(worker => IsOfGroup(worker.Pod)).ToList();
         // Also those that have just ended, as after a drain.
         var pods = workers.Pods.Where(pod => !pod.IsStatic && IsOfGroup(pod)).ToList();
         foreach (var worker in ending)

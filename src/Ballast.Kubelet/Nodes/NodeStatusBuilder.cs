@@ -75,7 +75,10 @@ internal sealed class NodeStatusBuilder(
         var resources = new NodeResources(options);
         var allocatable = resources.Allocatable;
         foreach (var (name, all, healthy) in devices?.Counts ?? [])
-            (resources.Capacity[name], allocatable[name]) = (new($"{all}"), new($"{healthy}"));
+        {
+            resources.Capacity[name] = new($"{all}");
+            allocatable[name] = new($"{healthy}");
+        }
         // An administrator advertises an extended resource by adding it to the capacity.
         foreach (var (name, amount) in previous?.Capacity?.Where(c => c.Key.Contains('/', StringComparison.Ordinal)) ?? [])
             allocatable.TryAdd(name, amount);

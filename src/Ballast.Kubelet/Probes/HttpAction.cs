@@ -35,7 +35,8 @@ internal sealed class HttpAction(V1HTTPGetAction action, ProbeTarget target, str
                 var response = await http.SendAsync(request, cancel);
                 if (LocalRedirect(response, url) is not { } next)
                     return response;
-                (url, named) = (next, next.ToString());
+                url = next;
+                named = next.ToString();
                 response.Dispose();
             }
         }
@@ -51,7 +52,10 @@ internal sealed class HttpAction(V1HTTPGetAction action, ProbeTarget target, str
     {
         var request = new HttpRequestMessage(HttpMethod.Get, url);
         if (!target.IsOwnComponent)
-            (request.Headers.ConnectionClose, request.Version) = (true, url.Scheme == "https" ? HttpVersion.Version20 : request.Version);
+        {
+            request.Headers.ConnectionClose = true;
+            request.Version = url.Scheme == "https" ? HttpVersion.Version20 : request.Version;
+        }
         Dictionary<string, string> defaults = new(StringComparer.OrdinalIgnoreCase)
         {
             ["User-Agent"] = $"kube-{purpose}/1.36",

@@ -102,7 +102,8 @@ internal sealed class ProbeRunner : IProbeRunner, IDisposable
         {
             using var response = await action.SendAsync(target.IsOwnComponent ? _kept : _http, limit.Token);
             hasHeaders = true;
-            var (status, body) = ((int)response.StatusCode, await ReadSomeAsync(response, limit.Token));
+            var status = (int)response.StatusCode;
+            var body = await ReadSomeAsync(response, limit.Token);
             if (status is >= 300 and < 400)
                 target.Warn?.Invoke($"Probe terminated redirects, Response body: {Encoding.UTF8.GetString(body.Span)}");
             return status is >= 200 and < 400 ? null : $"HTTP probe failed with statuscode: {status}";

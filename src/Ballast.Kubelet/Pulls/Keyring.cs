@@ -27,7 +27,8 @@ internal sealed class Keyring
     /// <param name="repository">An image's whole name without its tag and digest.</param>
     public static bool Matches(string pattern, string repository)
     {
-        var (wanted, given) = (Split(pattern), Split(repository));
+        var wanted = Split(pattern);
+        var given = Split(repository);
         return wanted.Port == given.Port
             && given.Path.StartsWith(wanted.Path, StringComparison.Ordinal)
             && wanted.Host.Length == given.Host.Length

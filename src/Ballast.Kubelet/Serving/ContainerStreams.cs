@@ -35,7 +35,8 @@ internal sealed class ContainerStreams(PodStatuses statuses, RuntimeSet runtimes
         var (runtime, state) = Find(http, ns, pod);
         var id = RunningId(state, container);
         var session = await runtime.ExecAsync(id, http.Request.Query["command"].OfType<string>(), OptionsOf(http), http.RequestAborted);
-        var (input, muchInput) = (0L, new TaskCompletionSource());
+        var input = 0L;
+        var muchInput = new TaskCompletionSource();
         var relay = RelayAsync(http, session, bytes =>
         {
             if ((input += bytes) > MuchInput)

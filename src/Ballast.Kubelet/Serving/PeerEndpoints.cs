@@ -35,7 +35,8 @@ internal sealed class PeerEndpoints(
             throw new RequestRefusedException(StatusCodes.Status401Unauthorized, "Unauthorized");
         if (http.Request.Path.Value?.Split('/') is not [_, _, var meant, var question] || meant != nodeName)
             throw new RequestRefusedException(StatusCodes.Status404NotFound, $"this is the node {nodeName}");
-        var (caller, about) = (CertificateIdentity.Of(http.Connection.ClientCertificate!), $"{http.Request.Query["node"]}");
+        var caller = CertificateIdentity.Of(http.Connection.ClientCertificate!);
+        var about = $"{http.Request.Query["node"]}";
         var answer = (question, caller.CommonName) switch
         {
             ("reach", ControllerManager) => JsonCodec.Web.Serialize(await ReachesAsync(about, http.RequestAborted)),

@@ -17,7 +17,8 @@ internal sealed class StatsEndpoints(StatsProvider stats, PodWorkers workers, Vo
 
     public async Task SummaryAsync(HttpContext http)
     {
-        var (full, cancel) = (http.Request.Query["only_cpu_and_memory"] != "true", http.RequestAborted);
+        var full = http.Request.Query["only_cpu_and_memory"] != "true";
+        var cancel = http.RequestAborted;
         var summary = SwapUsage.AddTo(await stats.SummaryAsync(withStorage: full, cancel));
         await http.Response.WriteAsJsonAsync(
             full ? await WithVolumesAsync(await stats.WithNetworkAsync(summary, cancel)) : summary,

@@ -121,7 +121,8 @@ internal sealed class ManifestFolder(
             }
             catch (FormatException e)
             {
-                (_files[file], _refused[file]) = ((text, before.Pod), e.Message);
+                _files[file] = (text, before.Pod);
+                _refused[file] = e.Message;
                 logger.LogError(
                     "Could not process manifest {Outcome} {File}: {Error}",
                     before.Pod is null ? "and it is skipped" : "and its pod stays as it was",

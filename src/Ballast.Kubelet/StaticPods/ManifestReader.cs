@@ -42,7 +42,9 @@ internal sealed class ManifestReader(string nodeName, PodValidator validate, str
 
     private IEnumerable<FieldError> Errors(V1Pod pod, JsonObject fields)
     {
-        var (metadata, name, ns) = (FieldPath.Of("metadata"), pod.Metadata?.Name, pod.Metadata?.NamespaceProperty);
+        var metadata = FieldPath.Of("metadata");
+        var name = pod.Metadata?.Name;
+        var ns = pod.Metadata?.NamespaceProperty;
         IEnumerable<FieldError> names = string.IsNullOrEmpty(name)
             ? [FieldError.Required(metadata.Child("name"), "")]
             : NameRules

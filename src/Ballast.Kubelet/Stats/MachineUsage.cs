@@ -20,7 +20,8 @@ internal static class MachineUsage
 
     public static MemoryStats Memory(DateTime now)
     {
-        var (total, available) = (Machine.TotalMemory, MachineMemory.Read("MemAvailable"));
+        var total = Machine.TotalMemory;
+        var available = MachineMemory.Read("MemAvailable");
         return new(now, total - available, total - MachineMemory.Read("MemFree"), MachineMemory.Read("AnonPages"), available);
     }
 

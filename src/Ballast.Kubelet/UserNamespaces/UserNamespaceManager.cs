@@ -49,7 +49,8 @@ internal sealed class UserNamespaceManager(PodFolders folders, PodStatuses statu
     /// <summary>The subordinate ids of the user <c>kubelet</c>. Without any, all but the machine's own.</summary>
     private (long First, long End) Pool()
     {
-        var (users, groups) = (SubordinateIds("subuid"), SubordinateIds("subgid"));
+        var users = SubordinateIds("subuid");
+        var groups = SubordinateIds("subgid");
         if (users is null && groups is null)
             return (idsPerPod, uint.MaxValue);
         return users == groups && users?.Split(':') is [_, var start, var count] && Number(start) is >= 65536 and var first

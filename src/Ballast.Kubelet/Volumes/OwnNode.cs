@@ -13,7 +13,8 @@ internal sealed class OwnNode
 
     public OwnNode(ApiClient api, string name, TimeProvider time, ILogger logger)
     {
-        (_nodes, Name) = (api.Resources<V1Node>(), name);
+        _nodes = api.Resources<V1Node>();
+        Name = name;
         Informer = new(_nodes, ListScope.One(null, name), time, logger);
         Informer.AddHandler(changed: _ =>
             Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult()

@@ -41,7 +41,8 @@ internal sealed class VolumeContent(IClusterObjects objects, TimeProvider time, 
     public async Task<IReadOnlyDictionary<string, VolumeFile>> ReadAsync(V1Pod pod, V1Volume volume, CancellationToken cancel)
     {
         var files = new Dictionary<string, VolumeFile>();
-        var (size, room) = (0L, MostBytesOfPod - _sizes.Where(other => other.Key != volume.Name).Sum(other => other.Value.Held));
+        var size = 0L;
+        var room = MostBytesOfPod - _sizes.Where(other => other.Key != volume.Name).Sum(other => other.Value.Held);
         if (volume.ConfigMap is { } map)
             await AddAsync(map.Name, map.Items, map.Optional, map.DefaultMode);
         else if (volume.Secret is { } secret)

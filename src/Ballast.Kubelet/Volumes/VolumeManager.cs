@@ -37,9 +37,15 @@ internal sealed class VolumeManager
 
     public VolumeManager(ApiClient api, OwnNode node, RuntimeSet runtimes, PodStatuses statuses, PodEnvironment environment)
     {
-        (_api, _runtimes, _statuses, _folders, _time) = (api, runtimes, statuses, environment.Folders, environment.Time);
+        _api = api;
+        _runtimes = runtimes;
+        _statuses = statuses;
+        _folders = environment.Folders;
+        _time = environment.Time;
         _logger = environment.Logs.CreateLogger<VolumeManager>();
-        (_node, _paths, _nfs) = (node, environment.HostPaths, environment.Nfs);
+        _node = node;
+        _paths = environment.HostPaths;
+        _nfs = environment.Nfs;
         _local = new(api, _node, environment, _logger) { IsInUse = IsInUse };
         _records = new(_folders, _logger);
         _limits = new(api, _drivers, _time, _logger);

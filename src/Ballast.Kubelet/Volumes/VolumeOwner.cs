@@ -33,7 +33,8 @@ internal static class VolumeOwner
         var rootMatches = FileStatus.Of(folder)?.Group == group && File.GetUnixFileMode(folder).HasFlag(Read | Write | Enter);
         if (rootMatches && security.FsGroupChangePolicy == "OnRootMismatch")
             return;
-        var (files, logger) = (0L, environment.Logs.CreateLogger<PodWorker>());
+        var files = 0L;
+        var logger = environment.Logs.CreateLogger<PodWorker>();
         using var reports = environment.Time.CreateTimer(_ => Report(), null, TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(1));
         if (Give(folder, group, writable: true, () => Interlocked.Increment(ref files), cancel) is { } refusal)
             logger.LogWarning("Not all files of a volume of pod {Pod} got its fsGroup: {Error}", pod.Metadata.Name, refusal);

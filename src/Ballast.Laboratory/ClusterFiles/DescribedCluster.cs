@@ -181,7 +181,8 @@ public sealed class DescribedCluster
 
     private ClusterConfiguration Followed(ClusterFile file)
     {
-        var (cluster, defaults) = (AddonPhase.Without(file.SkipPhases, file.Cluster), new ClusterConfiguration());
+        var cluster = AddonPhase.Without(file.SkipPhases, file.Cluster);
+        var defaults = new ClusterConfiguration();
         if (file.SkipPhases.Any(phase => phase != "addon/coredns"))
             _omissions.Add("skipPhases, except for addon/coredns");
         if (cluster.ProxyDisabled || cluster.PodNetworkDisabled)

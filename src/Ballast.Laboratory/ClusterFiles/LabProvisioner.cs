@@ -106,7 +106,8 @@ internal sealed class LabProvisioner(ClusterDirectory directory, string program,
         // Otherwise status would keep naming its faults, and a later host of that name would inherit them.
         if (directory.Load() is { HasNetwork: true } before && new ClusterNetwork(before) is { Faults.All.Count: > 0 } network)
             network.Change(faults => faults.Heal(host), directory.HostOf);
-        var (spec, root) = (directory.Load().Without(gone), directory.Paths(gone).Root);
+        var spec = directory.Load().Without(gone);
+        var root = directory.Paths(gone).Root;
         await SaveAsync(spec, cancel);
         if (spec.HasNetwork)
             new ClusterNetwork(spec).Remove(gone);
@@ -118,7 +119,8 @@ internal sealed class LabProvisioner(ClusterDirectory directory, string program,
 
     public async Task EncryptSecretsAsync(StepContext run, CancellationToken cancel)
     {
-        var (hosts, quiet) = (new LabHostSet(directory, program, time) { IsInsideUp = true }, new Substeps(steps.Warn));
+        var hosts = new LabHostSet(directory, program, time) { IsInsideUp = true };
+        var quiet = new Substeps(steps.Warn);
         var rotation = new KeyRotation(RotationKind.Secrets, hosts, new KeyBackup(quiet, time).AwaitAsync, quiet, time);
         await rotation.RunAsync((await rotation.PlanAsync(cancel)).NeedsNewKey, cancel);
         directory.Save(directory.Load() with { EncryptSecrets = true });
@@ -129,7 +131,8 @@ internal sealed class LabProvisioner(ClusterDirectory directory, string program,
 
     private async Task<ClusterHost> AddAsync(string name, WriteFence fence, CancellationToken cancel)
     {
-        var (spec, host) = (directory.Load(), Named(name));
+        var spec = directory.Load();
+        var host = Named(name);
         if (spec.HasNetwork)
             new ClusterNetwork(spec).PlugIn([(host, directory.Paths(host))]);
         using var phases = new ClusterPhases(spec, [host], directory, program, steps, time, Timeout, fence);

@@ -68,7 +68,8 @@ internal sealed class LabSurveyor(
 
     private SurveyedHost Inspect(ClusterHost host)
     {
-        var (paths, isJoining) = (directory.Paths(host), spec.JoiningHosts.Contains(host));
+        var paths = directory.Paths(host);
+        var isJoining = spec.JoiningHosts.Contains(host);
         var facts = new HostFacts
         {
             Setup = new(host.Name, host.Address, host.FileRole),
@@ -136,7 +137,8 @@ internal sealed class LabSurveyor(
             return null;
         if ((plan.Target ?? plan.KeyFile) is not null)
             steps.Warn("not applied: the target and key of backups, which are the real cluster's");
-        var (target, key) = (Path.Combine(directory.Path, "backups"), Path.Combine(directory.Path, "backup.key"));
+        var target = Path.Combine(directory.Path, "backups");
+        var key = Path.Combine(directory.Path, "backup.key");
         if (!hasKey && !File.Exists(key))
             AtomicFile.Write(key, Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) + "\n", AtomicFile.Secret);
         return new(

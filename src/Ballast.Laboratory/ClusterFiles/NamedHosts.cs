@@ -62,7 +62,8 @@ internal sealed class NamedHosts(ClusterFile file)
         List<ClusterHost> hosts = [.. spec.Hosts];
         foreach (var (name, entry) in _entries.Where(e => spec.Hosts.All(host => host.Name != e.Key)).OrderBy(e => RoleOf(e.Value)))
         {
-            var (role, zone) = (RoleOf(entry), entry.Zone ?? "");
+            var role = RoleOf(entry);
+            var zone = entry.Zone ?? "";
             var numbers = spec.HasRoutedZones ? RoutedZones.NumbersOf(role, BlockOf(zone, hosts, spec.Zones)) : ClusterSpec.NumbersOf(role);
             hosts.Add(
                 numbers.Except(hosts.Select(host => (int)host.Number)).ToList() is [var number, ..]

@@ -51,7 +51,8 @@ public sealed class UpFile
     {
         get
         {
-            var (own, defaults) = (_file.Laboratory, new ClusterOptions());
+            var own = _file.Laboratory;
+            var defaults = new ClusterOptions();
             var options = new ClusterOptions
             {
                 Name = _file.Name

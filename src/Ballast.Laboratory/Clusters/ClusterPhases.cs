@@ -34,7 +34,8 @@ internal sealed class ClusterPhases : IDisposable
     )
     {
         _time = time;
-        var (first, settled) = (spec.ControlPlaneHosts.First(), spec.Settled);
+        var first = spec.ControlPlaneHosts.First();
+        var settled = spec.Settled;
         var members = settled.EtcdHosts.Any() ? settled.EtcdHosts : spec.EtcdHosts.Except(spec.JoiningHosts);
         var neighbours = new Neighbours(directory.Paths(first), [.. members.Select(directory.HostOf)], settled.ApiServers);
         _hosts = [.. hosts.Where(h => h.Role != HostRole.LoadBalancer).Select(h => (PhasesOf(h, h == first, JoinsEtcd(h)), ContextOf(h)))];

@@ -29,9 +29,12 @@ internal sealed class ClusterReadiness : IDisposable
 
     public ClusterReadiness(ClusterSpec spec, ClusterDirectory directory, TimeProvider time)
     {
-        (Spec, _directory, _time) = (spec, directory, time);
+        Spec = spec;
+        _directory = directory;
+        _time = time;
         var authority = directory.Paths(spec.ControlPlaneHosts.First()).Pki("ca.crt");
-        (_http, _fronts) = (Readyz.TrustingClient(authority), Readyz.TrustingClient(authority));
+        _http = Readyz.TrustingClient(authority);
+        _fronts = Readyz.TrustingClient(authority);
         // The API servers' certificates lack the balancers' own addresses.
         _fronts.DefaultRequestHeaders.Host = HostBalancer.ServerName;
         _client = new(() => ClientFactory.Create(directory.OperatorKubeconfig(spec), "ballast"));

@@ -57,18 +57,17 @@ internal sealed class BackendReader(ClusterSpec spec, ClusterDirectory directory
     {
         var lines = csv.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.TrimStart('#', ' ').Split(',')).ToList();
         var columns = lines.Count == 0 ? [] : lines[0];
-        var (proxy, server, state, open) = (
-            Array.IndexOf(columns, "pxname"),
-            Array.IndexOf(columns, "svname"),
-            Array.IndexOf(columns, "status"),
-            Array.IndexOf(columns, "scur")
-        );
+        var proxy = Array.IndexOf(columns, "pxname");
+        var server = Array.IndexOf(columns, "svname");
+        var state = Array.IndexOf(columns, "status");
+        var open = Array.IndexOf(columns, "scur");
         var rows = lines.Skip(1).Where(l => l.Length == columns.Length).ToLookup(l => (l[proxy], l[server]));
         return
         [
             .. hosts.Select(host =>
             {
-                var (ready, alive) = (rows[(HAProxyConfig.Ready, host.Name)], rows[(HAProxyConfig.Alive, host.Name)]);
+                var ready = rows[(HAProxyConfig.Ready, host.Name)];
+                var alive = rows[(HAProxyConfig.Alive, host.Name)];
                 return new BackendStatus(
                     host.Address.WithPort(6443),
                     IsUp(ready) ? "Ready"

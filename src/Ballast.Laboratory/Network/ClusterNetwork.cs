@@ -151,7 +151,8 @@ internal sealed class ClusterNetwork(ClusterSpec spec)
     {
         AtomicFile.Folder(Notes);
         using var held = BriefLock.Take(NotesOf(spec.Subnet) + ".lock");
-        var (before, faults) = (Faults, change(Faults));
+        var before = Faults;
+        var faults = change(Faults);
         try
         {
             SlowDown(before, faults, machineOf);
@@ -183,7 +184,8 @@ internal sealed class ClusterNetwork(ClusterSpec spec)
     {
         foreach (var host in spec.Hosts)
         {
-            var (old, wanted) = (before.Of(host.Name), after.Of(host.Name));
+            var old = before.Of(host.Name);
+            var wanted = after.Of(host.Name);
             if (wanted.Delay != old.Delay || wanted.KilobitsPerSecond != old.KilobitsPerSecond)
                 Shape(host, wanted.Delay, wanted.KilobitsPerSecond);
             if (wanted.DiskDelay != old.DiskDelay)

@@ -52,7 +52,8 @@ internal sealed class LabRouter(ClusterSpec spec, ClusterDirectory directory)
         AtomicFile.Folder(Path.GetDirectoryName(Paths.NetworkNamespace)!);
         AtomicFile.Link(Paths.NetworkNamespace, $"{ClusterNetwork.Names}/{network.NamespaceOf(_host)}");
         // The router and this machine are on every link, and would otherwise find these addresses by ARP, announced or not.
-        var (onRouter, ranges) = ($"ip -n {network.NamespaceOf(_host)} route replace", RoutedZones.Announced(spec).ToList());
+        var onRouter = $"ip -n {network.NamespaceOf(_host)} route replace";
+        var ranges = RoutedZones.Announced(spec).ToList();
         string[] routes =
         [
             $"{onRouter} {spec.MachineAddress} dev eth0",

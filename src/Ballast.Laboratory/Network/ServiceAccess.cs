@@ -47,7 +47,8 @@ public sealed class ServiceAccess(ClusterSpec spec)
             ip route replace {Range} via {Gateway} dev {_network.Switch}
             """
         );
-        var (server, domain) = (spec.Configuration.DnsAddress, spec.Configuration.DnsDomain);
+        var server = spec.Configuration.DnsAddress;
+        var domain = spec.Configuration.DnsDomain;
         Directory.CreateDirectory(Path.GetDirectoryName(ResolverFile)!);
         AtomicFile.Write(
             ResolverFile,

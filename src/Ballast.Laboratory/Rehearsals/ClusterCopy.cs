@@ -56,7 +56,10 @@ internal sealed class ClusterCopy : IDisposable
         TimeProvider time
     )
     {
-        (_folder, _snapshot, _program, _time) = (folder, snapshot, program, time);
+        _folder = folder;
+        _snapshot = snapshot;
+        _program = program;
+        _time = time;
         _directory = new(folder.Path, "copy");
         _rootCa = WriteRootCa(backup);
         _spec = SpecOf(CopiedConfiguration.Of(cluster, snapshot.Prefix, _rootCa));

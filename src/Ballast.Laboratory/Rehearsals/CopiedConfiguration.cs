@@ -70,7 +70,8 @@ internal static partial class CopiedConfiguration
     /// <param name="rootCa">The file with the CA that the cluster's pods trust; null for the copy's own.</param>
     public static ClusterConfiguration Of(ClusterConfiguration cluster, string prefix, string? rootCa)
     {
-        var (server, manager) = (Taken(cluster.ApiServerArguments), Taken(cluster.ControllerManagerArguments));
+        var server = Taken(cluster.ApiServerArguments);
+        var manager = Taken(cluster.ControllerManagerArguments);
         server["enable-admission-plugins"] = Joined(Listed(server, "enable-admission-plugins", "NodeRestriction").Except(IdlePlugins));
         server["disable-admission-plugins"] = Joined(Listed(server, "disable-admission-plugins", "").Union(IdlePlugins));
         server["etcd-prefix"] = prefix;

@@ -139,7 +139,8 @@ public sealed class IsolatedRehearsal(RehearsalFolder folder, string program, IS
     private async Task<bool> TryChangeAsync(ClusterCopy copy, Stage stage, ClusterConfiguration to, bool force, CancellationToken cancel)
     {
         var (check, title) = stage == Stage.Upgraded ? ("upgrade", "Upgrade to") : ("way-back", "Go back to");
-        var (warnings, isDone) = (new ConcurrentQueue<string>(), false);
+        var warnings = new ConcurrentQueue<string>();
+        var isDone = false;
         await steps.RunAsync(
             $"{title} Kubernetes {to.ServedVersion}",
             async token =>

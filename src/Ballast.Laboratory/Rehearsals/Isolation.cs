@@ -37,11 +37,11 @@ internal sealed class Isolation
     private readonly string _folder;
     private readonly string[] _unshare;
 
-    private Isolation(string folder, bool mapsUser) =>
-        (_folder, _unshare) = (
-            folder,
-            [.. mapsUser ? ["--map-root-user"] : Array.Empty<string>(), "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
-        );
+    private Isolation(string folder, bool mapsUser)
+    {
+        _folder = folder;
+        _unshare = [.. mapsUser ? ["--map-root-user"] : Array.Empty<string>(), "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
+    }
 
     /// <summary>Identifies the network namespace of this process.</summary>
     public static string OwnNetwork => new FileInfo("/proc/self/ns/net").LinkTarget ?? "";

@@ -31,7 +31,8 @@ internal sealed class Settling(Host host, EtcdClient etcd, string prefix, TimePr
         _ = watch.Start("writes", stop => FollowAsync(revision + 1, stop));
         using var certificate = AdministratorCertificate();
         using var http = new HttpTransport { Trust = ServerTrust.Any, ClientCertificate = () => certificate }.CreateClient(Timeout);
-        var (seen, since) = (((string?)null, _last), time.GetTimestamp());
+        var seen = ((string?)null, _last);
+        var since = time.GetTimestamp();
         var poll = new Poll(PollEvery, Timeout, time);
         while (await poll.NextAsync(cancel))
         {
@@ -39,7 +40,10 @@ internal sealed class Settling(Host host, EtcdClient etcd, string prefix, TimePr
                 await watch.Failed;
             var now = (Queues: await QueuesAsync(http, cancel), _last);
             if (now.Queues is null || now != seen)
-                (seen, since) = (now, time.GetTimestamp());
+            {
+                seen = now;
+                since = time.GetTimestamp();
+            }
             else if (time.GetElapsedTime(since) >= Quiet)
                 return null;
         }

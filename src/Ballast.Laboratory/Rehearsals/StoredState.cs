@@ -59,7 +59,8 @@ internal sealed record StoredState(long Revision, IReadOnlyDictionary<string, St
 
     private async Task<StoredState> ReadAsync(ApiClient api, long revision, bool validates, CancellationToken cancel)
     {
-        var (items, kinds) = (new Dictionary<string, StoredItem>(), new HashSet<string>());
+        var items = new Dictionary<string, StoredItem>();
+        var kinds = new HashSet<string>();
         var path = $"debug/stored?since={Revision}&validate={(validates ? "true" : "false")}";
         for (var from = ""; from is not null; )
         {
@@ -67,7 +68,8 @@ internal sealed record StoredState(long Revision, IReadOnlyDictionary<string, St
             kinds.UnionWith(page.Kinds);
             foreach (var item in page.Items)
                 items[item.Key] = item.Revision > Revision ? item : item with { Content = Find(item.Key)?.Content };
-            (revision, from) = (page.Revision, page.Next is null ? null : $"&from={Uri.EscapeDataString(page.Next)}");
+            revision = page.Revision;
+            from = page.Next is null ? null : $"&from={Uri.EscapeDataString(page.Next)}";
         }
         return new(revision, items, kinds);
     }

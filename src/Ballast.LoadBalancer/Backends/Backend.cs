@@ -117,7 +117,10 @@ public sealed class Backend(BackendAddress address, bool seed, TimeProvider time
             var changed = _health.State != state;
             var stillOut = state != BackendState.Ready && IsOut;
             if (state == BackendState.Ready)
-                (_isEjected, _wasReady) = (false, true);
+            {
+                _isEjected = false;
+                _wasReady = true;
+            }
             var before = changed && !stillOut ? _health with { Since = time.GetUtcNow(), SinceTimestamp = time.GetTimestamp() } : _health;
             _health = before with { State = state, Reason = reason };
             return changed;

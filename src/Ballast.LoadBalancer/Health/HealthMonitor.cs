@@ -72,7 +72,8 @@ internal sealed class HealthMonitor(
         var observers = ObserveOnly(pool.Backends);
         var snapshot = observers.ConvertAll(observer => observer.Observe());
         var defersChecks = Clients.GoFirst(HealthPolicy.AreAllRestarting(snapshot));
-        var (wait, hasChanged) = (options.Interval, false);
+        var wait = options.Interval;
+        var hasChanged = false;
         foreach (var (observer, seen) in observers.Zip(snapshot))
         {
             var verdict = new HealthPolicy(snapshot, options, _executor.Patience, _executor.ExpectsPauses)

@@ -62,7 +62,10 @@ internal sealed class HistoryGuard(BackendPool pool, TimeProvider time)
         }
         _known = [.. pool.Backends.Where(backend => backend.Listed)];
         if (store.Revision > _latest.Revision && (_latest == default || IsBefore(_latest.At, askedAt)))
-            (_settled, _latest) = (_latest, (store.Revision, time.GetTimestamp()));
+        {
+            _settled = _latest;
+            _latest = (store.Revision, time.GetTimestamp());
+        }
     }
 
     /// <summary>A reverted server writes on, and in time overtakes others that have no quorum, or have not been asked for long.</summary>
@@ -72,7 +75,9 @@ internal sealed class HistoryGuard(BackendPool pool, TimeProvider time)
 
     private void BeginAnew(ulong cluster)
     {
-        (_cluster, _settled, _latest) = (cluster, default, default);
+        _cluster = cluster;
+        _settled = default;
+        _latest = default;
         foreach (var backend in pool.Backends)
             backend.IsReverted = false;
     }

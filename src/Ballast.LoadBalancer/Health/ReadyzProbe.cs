@@ -26,7 +26,8 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
 
     public ReadyzProbe(ClusterTrust trust, TimeProvider time)
     {
-        (_trust, _time) = (trust, time);
+        _trust = trust;
+        _time = time;
         _anonymous = new(trust.CreateHandler(_lifetime, isAnonymous: true)) { Timeout = Timeout.InfiniteTimeSpan };
         _http = new(trust.CreateHandler(_lifetime, ConnectAsync))
         {
@@ -141,7 +142,8 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
         var stream = (NetworkStream)await ClusterTrust.KeepAlive.ConnectAsync(context, cancel);
-        var (socket, seconds) = (stream.Socket, (int)IHealthProbe.KeepAliveInterval.TotalSeconds);
+        var socket = stream.Socket;
+        var seconds = (int)IHealthProbe.KeepAliveInterval.TotalSeconds;
         socket.KeepAlive(idleSeconds: seconds, intervalSeconds: seconds, probes: 10);
         _sockets.AddOrUpdate(context.InitialRequestMessage.RequestUri!.Authority, [socket], (_, older) =>
             [socket, .. older.Where(open => open.Connected)]

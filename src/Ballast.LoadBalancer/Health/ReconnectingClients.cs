@@ -44,7 +44,10 @@ internal sealed class ReconnectingClients(TimeProvider time)
         {
             _areAllRestarting = areAllRestarting;
             if (!areAllRestarting)
-                (_firstAccepted, _until) = (null, default);
+            {
+                _firstAccepted = null;
+                _until = default;
+            }
             return areAllRestarting && (_handshakes > 0 || Now < _until) && !(Now - _firstAccepted > LongestWait);
         }
     }
@@ -75,7 +78,10 @@ internal sealed class ReconnectingClients(TimeProvider time)
         {
             var until = Now + (Now - began) * (8 + 8 * Jitter);
             lock (_gate)
-                (_until, _handshakes) = (until > _until ? until : _until, _handshakes - 1);
+            {
+                _until = until > _until ? until : _until;
+                _handshakes = _handshakes - 1;
+            }
         }
     }
 }

@@ -92,7 +92,9 @@ internal sealed class ServerObserver(
         lock (_gate)
         {
             var sent = _check.Open();
-            (_unansweredSince, _stalledSince, _isCheckRequested) = (_unansweredSince ?? sent, _stalledSince ?? sent, false);
+            _unansweredSince = _unansweredSince ?? sent;
+            _stalledSince = _stalledSince ?? sent;
+            _isCheckRequested = false;
         }
         _ = CheckAsync();
     }
@@ -170,7 +172,8 @@ internal sealed class ServerObserver(
         {
             _listening.Close(isGood: false);
             _isCheckRequested |= _heartbeat is not null;
-            (_listensInVain, _heartbeat) = (_heartbeat is null ? _listensInVain + 1 : 0, null);
+            _listensInVain = _heartbeat is null ? _listensInVain + 1 : 0;
+            _heartbeat = null;
         });
     }
 

@@ -99,7 +99,8 @@ internal sealed class VerdictExecutor(
 
     private void Eject(ServerObserver observer, Verdict verdict, Observation seen)
     {
-        var (backend, reason) = (observer.Backend, verdict.Reason ?? "no longer listed");
+        var backend = observer.Backend;
+        var reason = verdict.Reason ?? "no longer listed";
         if (backend.Connections is > 0 and var connections)
         {
             log.LogInformation("Closing {Connections} connections of {Backend}: {Reason}", connections, backend, reason);

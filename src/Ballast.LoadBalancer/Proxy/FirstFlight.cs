@@ -145,7 +145,8 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
     public void ReleaseBuffer()
     {
         ArrayPool<byte>.Shared.Return(_sent);
-        (_sent, _length) = ([], 0);
+        _sent = [];
+        _length = 0;
     }
 
     public void Dispose() => ReleaseBuffer();

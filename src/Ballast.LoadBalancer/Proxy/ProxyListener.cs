@@ -23,7 +23,9 @@ internal sealed class ProxyListener : IDisposable
     /// <remarks>A virtual address need not be on this host yet.</remarks>
     public ProxyListener(IPEndPoint endpoint, bool isVirtual, ClientConnection connection, TimeProvider time, ILogger<ProxyListener> log)
     {
-        (_connection, _time, _log) = (connection, time, log);
+        _connection = connection;
+        _time = time;
+        _log = log;
         _socket = new(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {

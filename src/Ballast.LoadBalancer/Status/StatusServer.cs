@@ -77,7 +77,8 @@ internal sealed class StatusServer(
         string type = "text/plain; charset=utf-8"
     )
     {
-        (context.Response.StatusCode, context.Response.ContentType) = (code, type);
+        context.Response.StatusCode = code;
+        context.Response.ContentType = type;
         return context.Response.WriteAsync(text);
     }
 }

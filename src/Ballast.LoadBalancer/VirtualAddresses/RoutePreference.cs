@@ -21,7 +21,11 @@ internal sealed class RoutePreference(IEnumerable<Backend> servers, Func<Backend
     public bool? IsPreferred()
     {
         if (servers.Any(server => server.Health.State == BackendState.Ready))
-            (_hasServed, _isPreferred, _question) = (true, true, null);
+        {
+            _hasServed = true;
+            _isPreferred = true;
+            _question = null;
+        }
         else if (!_hasServed && servers.Any(server => server.Health.State == BackendState.NotReady))
             _isPreferred = false;
         else if (_hasServed && _question?.IsCompleted != false)

@@ -33,7 +33,8 @@ internal sealed class VirtualFront : IDisposable
     )
     {
         _listener = listener;
-        var (address, fitness) = (listener.Endpoint.Address, new FrontFitness(servers, health, time));
+        var address = listener.Endpoint.Address;
+        var fitness = new FrontFitness(servers, health, time);
         var uplink = UplinkCheck.OfThisHost(time);
         _candidate = new(
             address,

@@ -37,7 +37,9 @@ internal sealed class DashboardHandler(Func<Page?> page, Sessions sessions, Time
     public Task HandleAsync(HttpContext http)
     {
         var headers = http.Response.Headers;
-        (headers.ContentSecurityPolicy, headers.XContentTypeOptions, headers.CacheControl) = (ContentSecurityPolicy, "nosniff", "no-store");
+        headers.ContentSecurityPolicy = ContentSecurityPolicy;
+        headers.XContentTypeOptions = "nosniff";
+        headers.CacheControl = "no-store";
         var session = http.Request.Cookies[CookieName(http)] ?? "";
         return (http.Request.Method, http.Request.Path.Value) switch
         {
@@ -144,7 +146,8 @@ internal sealed class DashboardHandler(Func<Page?> page, Sessions sessions, Time
 
     private static Task RefuseAsync(HttpContext http, int code, string why)
     {
-        (http.Response.StatusCode, http.Response.ContentType) = (code, "text/plain");
+        http.Response.StatusCode = code;
+        http.Response.ContentType = "text/plain";
         return http.Response.WriteAsync(why + "\n", http.RequestAborted);
     }
 

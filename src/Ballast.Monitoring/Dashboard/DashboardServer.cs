@@ -45,7 +45,8 @@ public sealed class DashboardServer(SecureServing serving, string password, Comp
     public static async Task PublishAsync(Func<IHostSet> hostSet, ComponentContext context, TextWriter lines, CancellationToken cancel)
     {
         var (monitor, page) = await WatchAsync(hostSet, context, cancel);
-        var (monitoring, last) = (monitor.RunAsync(cancel), "");
+        var monitoring = monitor.RunAsync(cancel);
+        var last = "";
         for (; !monitoring.IsCompleted; await Task.Delay(PublishEvery, context.Time, cancel))
         {
             if (page() is not { } current)
@@ -63,7 +64,8 @@ public sealed class DashboardServer(SecureServing serving, string password, Comp
         CancellationToken cancel
     )
     {
-        var (time, found) = (context.Time, hostSet());
+        var time = context.Time;
+        var found = hostSet();
         var remedies = new Remedies(Distribution.Ballast, found.Flags, found.Inventory is not null);
         var first = await new StatusReader(found.StatusSource, time).ReadAsync(cancel);
         var monitor = new ClusterMonitor(hostSet, first, time, context.Logs.CreateLogger("Dashboard"));

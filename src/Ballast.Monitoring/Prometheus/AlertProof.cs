@@ -30,7 +30,8 @@ public sealed class AlertProof(PrometheusApi prometheus, TimeProvider time)
     /// <exception cref="ClusterException">The file is not a report, or Prometheus cannot be asked.</exception>
     public async Task<IReadOnlyList<AlertVerdict>> CheckAsync(string reportFile, CancellationToken cancel)
     {
-        var (drills, alerts) = (Read(reportFile), RuleFile.Load().Alerts().ToList());
+        var drills = Read(reportFile);
+        var alerts = RuleFile.Load().Alerts().ToList();
         var deadline = drills.Max(d => d.Finished) + Timeout;
         while (true)
         {

@@ -101,7 +101,8 @@ public sealed class MachineMonitor(HostPaths paths, IPAddress address, TimeProvi
 
     private (string Name, string Text)[] FilesOf(MonitorSetup setup)
     {
-        var (server, client) = (MonitorIdentity.ServerTls(Etc(MonitorIdentity.File)), MonitorIdentity.ClientTls(Etc(MonitorIdentity.File)));
+        var server = MonitorIdentity.ServerTls(Etc(MonitorIdentity.File));
+        var client = MonitorIdentity.ClientTls(Etc(MonitorIdentity.File));
         return
         [
             (MonitorIdentity.File, setup.Identity),

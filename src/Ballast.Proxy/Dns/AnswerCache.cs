@@ -18,8 +18,10 @@ internal sealed class AnswerCache
 
     public AnswerCache(DnsSettings settings, TimeProvider time)
     {
-        (_settings, _time) = (settings, time);
-        (_successes, _denials) = (new("success", new(settings.CacheSize)), new("denial", new(settings.CacheSize)));
+        _settings = settings;
+        _time = time;
+        _successes = new("success", new(settings.CacheSize));
+        _denials = new("denial", new(settings.CacheSize));
         Count();
     }
 

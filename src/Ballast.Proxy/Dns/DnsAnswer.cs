@@ -75,10 +75,13 @@ internal sealed record DnsAnswer(ResponseCode Code)
     private static DnsRecord ReadRecord(byte[] message, ref int at)
     {
         var name = DnsWire.ReadName(message, ref at);
-        var (type, ttl, start) = ((RecordType)DnsWire.WordAt(message, at), DnsWire.LongAt(message, at + 4), at + 10);
+        var type = (RecordType)DnsWire.WordAt(message, at);
+        var ttl = DnsWire.LongAt(message, at + 4);
+        var start = at + 10;
         at = start + DnsWire.WordAt(message, at + 8);
         var (offset, count) = DnsRecord.NamesIn(type);
-        var (data, next) = (new List<byte>(), start + offset);
+        var data = new List<byte>();
+        var next = start + offset;
         data.AddRange(DnsWire.Slice(message, start, offset));
         for (; count > 0; count--)
             data.AddRange(DnsWire.Name(DnsWire.ReadName(message, ref next)));

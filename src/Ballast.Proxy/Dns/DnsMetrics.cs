@@ -95,7 +95,8 @@ internal static class DnsMetrics
     /// <param name="query">Null if it was malformed.</param>
     public static void Served(Asker client, DnsQuery? query, DnsAnswer answer, int size, TimeSpan took)
     {
-        var (protocol, family) = (client.OverTcp ? "tcp" : "udp", IPFamily.V4.Has(client.Address) ? "1" : "2");
+        var protocol = client.OverTcp ? "tcp" : "udp";
+        var family = IPFamily.V4.Has(client.Address) ? "1" : "2";
         Requests.WithLabels(Server, Zone, protocol, family, Types.GetValueOrDefault(query?.Question.Type ?? 0, "other")).Inc();
         if (query is { Question.DnssecOk: true })
             Signed.WithLabels(Server, Zone).Inc();

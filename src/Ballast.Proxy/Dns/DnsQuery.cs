@@ -29,7 +29,9 @@ internal sealed class DnsQuery
     /// <exception cref="FormatException">It is not such a query.</exception>
     public DnsQuery(byte[] message, bool overTcp)
     {
-        (Message, OverTcp, _bits) = (message, overTcp, (HeaderBits)DnsWire.WordAt(message, 2));
+        Message = message;
+        OverTcp = overTcp;
+        _bits = (HeaderBits)DnsWire.WordAt(message, 2);
         if (_bits.HasFlag(HeaderBits.Response) || ((int)_bits & Opcode) != 0 || DnsWire.WordAt(message, 4) != 1)
             throw new FormatException("not a standard query with one question");
         var at = DnsWire.HeaderLength;
@@ -104,7 +106,9 @@ internal sealed class DnsQuery
     {
         var edns = _ednsSize is null ? [] : Edns(LargestDatagram, answer.Code, Question);
         var writer = new RecordWriter(_spelling, _questionEnd, (OverTcp ? ushort.MaxValue : _ednsSize ?? PlainDatagram) - edns.Length);
-        var (answers, authority, additional) = (writer.Add(answer.Records), writer.Add(answer.Authority), writer.Add(answer.Additional));
+        var answers = writer.Add(answer.Records);
+        var authority = writer.Add(answer.Authority);
+        var additional = writer.Add(answer.Additional);
         var bits = HeaderBits.Response | HeaderBits.RecursionAvailable | answer.Bits;
         bits |= _bits & (HeaderBits.RecursionDesired | HeaderBits.CheckingDisabled);
         if (answers < answer.Records.Count || (authority < answer.Authority.Count && answers == 0))

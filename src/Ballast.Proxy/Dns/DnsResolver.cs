@@ -29,7 +29,10 @@ internal sealed class DnsResolver
     /// <param name="ofMachine">The resolvers if the settings name no forwarders.</param>
     public DnsResolver(ClusterZone zone, DnsOptions options, Func<IReadOnlyList<IPEndPoint>> ofMachine, ComponentContext context)
     {
-        (_zone, _options, _ofMachine, _context) = (zone, options, ofMachine, context);
+        _zone = zone;
+        _options = options;
+        _ofMachine = ofMachine;
+        _context = context;
         _configured = With(DnsSettings.None);
     }
 

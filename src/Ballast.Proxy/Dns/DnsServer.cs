@@ -35,12 +35,15 @@ internal sealed class DnsServer : IDisposable
     /// <exception cref="UsageException">The address is in use, or not this machine's.</exception>
     public DnsServer(IPEndPoint listen, DnsResolver resolver, ComponentContext context, IReadOnlyList<int>? inherited = null)
     {
-        (_resolver, _time, _log) = (resolver, context.Time, context.Logs.CreateLogger<DnsServer>());
+        _resolver = resolver;
+        _time = context.Time;
+        _log = context.Logs.CreateLogger<DnsServer>();
         try
         {
             _tcp = SocketActivation.Open(listen, SocketType.Stream, inherited ?? []);
             _udp = SocketActivation.Open(Endpoint, SocketType.Dgram, inherited ?? []);
-            (_tcp.NoDelay, _udp.ReceiveBufferSize) = (true, 1 << 20);
+            _tcp.NoDelay = true;
+            _udp.ReceiveBufferSize = 1 << 20;
         }
         catch (SocketException failure)
         {
@@ -118,7 +121,8 @@ internal sealed class DnsServer : IDisposable
     private async Task ReceiveAsync(byte[] buffer, CancellationToken stop, CancellationToken cancel)
     {
         var received = await _udp.ReceiveFromAsync(buffer, Endpoint, stop);
-        var (message, client) = (buffer[..received.ReceivedBytes], ((IPEndPoint)received.RemoteEndPoint).Address);
+        var message = buffer[..received.ReceivedBytes];
+        var client = ((IPEndPoint)received.RemoteEndPoint).Address;
         _ = TryServe(client, async () =>
         {
             if (await _resolver.RespondAsync(message, new(client, OverTcp: false), cancel) is { } response)

@@ -56,7 +56,10 @@ internal static class DnsWire
     /// <summary>Reads a name as it is spelled, and moves past it. Each pointer must lead before the last, so none can loop.</summary>
     public static string ReadName(byte[] message, ref int at)
     {
-        var (name, next, start, pointers) = (new StringBuilder(), at, at, 0);
+        var name = new StringBuilder();
+        var next = at;
+        var start = at;
+        var pointers = 0;
         while (Slice(message, next, 1)[0] is > 0 and var length)
         {
             if (length <= LongestLabel)

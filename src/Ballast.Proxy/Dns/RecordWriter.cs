@@ -17,7 +17,9 @@ internal sealed class RecordWriter
     /// <param name="end">Where they must end.</param>
     public RecordWriter(string question, int start, int end)
     {
-        (_asked, _start, _end) = (DnsWire.Lower(question), start, end);
+        _asked = DnsWire.Lower(question);
+        _start = start;
+        _end = end;
         for (var at = 0; at < question.Length; at = AfterLabel(question, at))
             _places[question[at..]] = DnsWire.HeaderLength + at;
     }

@@ -20,7 +20,8 @@ internal sealed class SettingsWatch
 
     public SettingsWatch(SharedInformerFactory informers, ComponentContext context)
     {
-        (_time, _log) = (context.Time, context.Logs.CreateLogger<SettingsWatch>());
+        _time = context.Time;
+        _log = context.Logs.CreateLogger<SettingsWatch>();
         _maps = informers.ForOptional<V1ConfigMap>(ListScope.One("kube-system", DnsSettings.ConfigMap));
         _maps.AddHandler(added: map => Take(DnsSettings.In(map.Data)), updated: (_, map) => Take(DnsSettings.In(map.Data)));
     }

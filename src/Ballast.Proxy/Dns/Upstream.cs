@@ -73,7 +73,8 @@ internal sealed class Upstream(IPEndPoint address, string zone, string? netns, C
     private async Task ProbeAsync(CancellationToken cancel)
     {
         var name = $"{RandomNumberGenerator.GetHexString(16, lowercase: true)}.{zone}".TrimEnd('.');
-        (_hasProbeReturned, _probedName) = (false, name);
+        _hasProbeReturned = false;
+        _probedName = name;
         var isAlive = await TryAsync(DnsQuery.For(new(name, RecordType.Hinfo), overTcp: false, withEdns: false), cancel) is not null;
         if (_hasProbeReturned && !Loops)
             _log.LogError("The resolver {Resolver} forwards to the cluster's DNS, so it is not asked: name another in dns", address);

@@ -14,7 +14,9 @@ internal sealed class ZoneFile
 
     public ZoneFile(string path, ServiceCatalog catalog, SettingsWatch settings, ComponentContext context)
     {
-        (_file, _catalog, _settings) = (new(path, context.Logs.CreateLogger<ZoneFile>()), catalog, settings);
+        _file = new(path, context.Logs.CreateLogger<ZoneFile>());
+        _catalog = catalog;
+        _settings = settings;
         _loop = new("saved names", TimeSpan.FromSeconds(DnsRecord.TtlSeconds), TimeSpan.FromMinutes(10), context);
         settings.Changed += _loop.Request;
         catalog.Services.AddHandler(changed: _ => _loop.Request());

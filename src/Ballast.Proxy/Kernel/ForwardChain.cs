@@ -31,7 +31,8 @@ internal sealed class ForwardChain(IPFamily family, bool isLegacy, NetworkTools 
             return tools.Inside(() => LegacyFilterTable.Read(family)) is { } table
                 ? new(table.DropsForwarded, table.Count(CommentBytes), EndsWithOurs(table.ForwardRules()))
                 : default;
-        var (forward, own) = (RulesOf("FORWARD"), RulesOf(Name));
+        var forward = RulesOf("FORWARD");
+        var own = RulesOf(Name);
         return new(tools.Ruleset.HasPolicyDrop(family, "filter", "FORWARD"), forward.Concat(own).Count(IsOurs), EndsWithOurs(forward));
 
         List<byte[]> RulesOf(string chain) => tools.Ruleset.RulesOf(family, "filter", chain).ConvertAll(rule => rule.Body);

@@ -28,7 +28,8 @@ internal sealed class LegacyFilterTable
 
     private LegacyFilterTable(IPFamily family, byte[] info, byte[] entries)
     {
-        (_entries, _entry) = (entries, family == IPFamily.V4 ? (112, 90) : (168, 142));
+        _entries = entries;
+        _entry = family == IPFamily.V4 ? (112, 90) : (168, 142);
         _firstRule = EntriesStart + BitConverter.ToInt32(info, InfoForwardStart);
         _policy = EntriesStart + BitConverter.ToInt32(info, InfoForwardPolicy);
     }

@@ -83,7 +83,9 @@ internal sealed class NftTable(string name, NetworkTools tools, Repairs? repairs
                 Check();
             if (IsInSync && _added.Count + _removed.Count == 0)
                 return false;
-            (isPartial, IsInSync, _isCommitting) = (IsInSync, false, true);
+            isPartial = IsInSync;
+            IsInSync = false;
+            _isCommitting = true;
         }
         try
         {
@@ -144,7 +146,10 @@ internal sealed class NftTable(string name, NetworkTools tools, Repairs? repairs
     public Task DeleteAsync(CancellationToken cancel)
     {
         lock (_lock)
-            (IsInSync, _wasDamaged) = (false, false);
+        {
+            IsInSync = false;
+            _wasDamaged = false;
+        }
         return RunAsync(Deletion, cancel);
     }
 
@@ -155,7 +160,10 @@ internal sealed class NftTable(string name, NetworkTools tools, Repairs? repairs
         // A listing is not to be trusted if any table has changed in the middle of it.
         _mustCheck = differs && generation != tools.Ruleset.Generation();
         if (differs && !_mustCheck)
-            (IsInSync, _wasDamaged) = (false, true);
+        {
+            IsInSync = false;
+            _wasDamaged = true;
+        }
     }
 
     private bool Differs() =>
@@ -186,7 +194,8 @@ internal sealed class NftTable(string name, NetworkTools tools, Repairs? repairs
 
     private async Task ReplaceAsync(CancellationToken cancel)
     {
-        (_added, _removed) = ([], []);
+        _added = [];
+        _removed = [];
         var empty = Deletion.Concat(InBoth(table => $"add table {table}; add chain {table} {Canary}"));
         await RunAsync(empty.Concat(Changes([], _owners.Keys)), cancel);
         lock (_lock)
@@ -196,7 +205,8 @@ internal sealed class NftTable(string name, NetworkTools tools, Repairs? repairs
                 (_handles[family], _rules[family]) = (tools.Ruleset.HandleOf(family, name) ?? 0, CountRules(_owners.Keys, family));
             if (_wasDamaged)
                 repairs?.Report("nftables", $"Another program deleted or changed the nftables table {name}: wrote it again");
-            (IsInSync, _wasDamaged) = (true, false);
+            IsInSync = true;
+            _wasDamaged = false;
         }
     }
 

@@ -25,7 +25,10 @@ internal sealed class CniFile
 
     public CniFile(CniOptions options, ClusterNodes nodes, Func<bool> rulesAreReady, ComponentContext context)
     {
-        (_link, _stateFolder, _nodes, _rulesAreReady) = (Path.Combine(options.Folder, Name), options.StateFolder, nodes, rulesAreReady);
+        _link = Path.Combine(options.Folder, Name);
+        _stateFolder = options.StateFolder;
+        _nodes = nodes;
+        _rulesAreReady = rulesAreReady;
         _loop = new("the CNI configuration", TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30), context);
         nodes.OnChange(_loop.Request);
     }

@@ -39,7 +39,8 @@ internal sealed class ForwardPolicy(IPNetwork pods, ForwardChain chain, ProxyOpt
 
     private async Task LookAsync(CancellationToken cancel)
     {
-        var (generation, known) = (chain.Generation(), (_nodeChanges(), nodes.HasSynced));
+        var generation = chain.Generation();
+        var known = (_nodeChanges(), nodes.HasSynced);
         if (generation is not null && generation == _seenGeneration && known == _seenNodes)
             return;
         var state = chain.Read();
@@ -49,7 +50,8 @@ internal sealed class ForwardPolicy(IPNetwork pods, ForwardChain chain, ProxyOpt
             await KeepAsync(state, cancel);
         else if (state.Rules > 0)
             await chain.ReplaceAsync([], cancel);
-        (_seenGeneration, _seenNodes) = (generation, known);
+        _seenGeneration = generation;
+        _seenNodes = known;
     }
 
     /// <summary>Until the API has named the nodes, only the rules of an earlier process know them.</summary>

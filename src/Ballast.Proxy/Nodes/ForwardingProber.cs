@@ -70,7 +70,8 @@ internal sealed class ForwardingProber(
         if (!rulesAreReady() || routes.Bridge is not { Ranges: [_, ..] } bridge)
         {
             Unplug();
-            (_misses, _dnsMisses) = (0, 0);
+            _misses = 0;
+            _dnsMisses = 0;
             return;
         }
         if (!bridge.IsSameAs(_plugged?.Bridge) || _misses % MissesPerPlug == Attempts - 2)
@@ -103,17 +104,20 @@ internal sealed class ForwardingProber(
         var generation = tools.Ruleset.Generation();
         if (_misses + _dnsMisses == 0 && generation == _generation && context.Time.GetElapsedTime(_lastProbe) < options.PathProbePeriod)
             return false;
-        (_generation, _lastProbe) = (generation, context.Time.GetTimestamp());
+        _generation = generation;
+        _lastProbe = context.Time.GetTimestamp();
         return true;
     }
 
     private async Task PlugAsync(PodBridge bridge, CancellationToken cancel)
     {
-        var (old, pod) = (_plugged, new ProbePod());
+        var old = _plugged;
+        var pod = new ProbePod();
         try
         {
             await pod.PlugAsync(bridge, tools, cancel);
-            (_plugged, _lastProbe) = (new(pod, bridge), 0);
+            _plugged = new(pod, bridge);
+            _lastProbe = 0;
         }
         catch
         {

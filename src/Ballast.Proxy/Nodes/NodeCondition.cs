@@ -22,7 +22,9 @@ internal sealed class NodeCondition(string type, ApiClient client, ClusterNodes 
         var present = own?.Status?.Conditions?.FirstOrDefault(condition => condition.Type == type);
         if (own is null || (present is null ? !holds : present.Message == message))
             return;
-        var (isRetry, now, status) = (_unwritten == message, context.Time.GetUtcNow().UtcDateTime, holds ? "True" : "False");
+        var isRetry = _unwritten == message;
+        var now = context.Time.GetUtcNow().UtcDateTime;
+        var status = holds ? "True" : "False";
         if (!isRetry)
             _log.Log(holds ? LogLevel.Warning : LogLevel.Information, "The pod network: {Message}", message);
         var wanted = new V1NodeCondition

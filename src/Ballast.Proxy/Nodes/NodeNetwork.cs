@@ -24,7 +24,11 @@ internal sealed class NodeNetwork
         ILogger log
     )
     {
-        (ClusterCidrs, Own, Underlay, Stage, _log) = (clusterCidrs, own, underlay, stage, log);
+        ClusterCidrs = clusterCidrs;
+        Own = own;
+        Underlay = underlay;
+        Stage = stage;
+        _log = log;
         _ownAddresses = ClusterNodes.AddressesOf(own).Where(address => underlay.HolderOf(address) is not null).ToDictionary(IPFamily.Of);
         OwnRanges = [.. ClusterNodes.PodRangesOf(own)];
         Others =

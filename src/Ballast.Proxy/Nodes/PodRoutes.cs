@@ -42,8 +42,13 @@ internal sealed class PodRoutes
         ComponentContext context
     )
     {
-        (_options, _mesh, _nodes, _tools, _log) = (options, mesh, nodes, tools, context.Logs.CreateLogger<PodRoutes>());
-        (_repairs, _tunnelTable) = (repairs, new(TunnelRules.Table, tools, repairs));
+        _options = options;
+        _mesh = mesh;
+        _nodes = nodes;
+        _tools = tools;
+        _log = context.Logs.CreateLogger<PodRoutes>();
+        _repairs = repairs;
+        _tunnelTable = new(TunnelRules.Table, tools, repairs);
         _loop = new("pod routes", TimeSpan.FromMilliseconds(100), options.SyncPeriod, context);
         nodes.OnChange(_loop.Request);
         if (options.PodRoutes)
@@ -104,7 +109,8 @@ internal sealed class PodRoutes
     {
         var underlay = await Underlay.ReadAsync(_tools, cancel);
         var network = new NodeNetwork(_options.ClusterCidrs, _nodes.Own, _nodes.Others, underlay, _mesh.Stages.Current, _log);
-        var (vxlan, bridge) = (Tunnel.Of(network), PodBridge.Of(network.OwnRanges, underlay));
+        var vxlan = Tunnel.Of(network);
+        var bridge = PodBridge.Of(network.OwnRanges, underlay);
         string[] wanted =
         [
             $"{network.Stage} {network.TunnelEndOf(network.Own)} {ClusterNodes.MtuOf(network.Own)} {string.Join(' ', network.OwnRanges)}",
@@ -155,7 +161,9 @@ internal sealed class PodRoutes
     private void Remember(NodeNetwork network, PodBridge? bridge)
     {
         var underlay = _underlay = network.Underlay;
-        (Current, Bridge, _tunnelIndex) = (network.Routes, bridge, (int?)underlay.Interface(Tunnel.Device)?["ifindex"] ?? 0);
+        Current = network.Routes;
+        Bridge = bridge;
+        _tunnelIndex = (int?)underlay.Interface(Tunnel.Device)?["ifindex"] ?? 0;
         var uplinks = ClusterNodes.AddressesOf(network.Own).Select(address => (string?)underlay.HolderOf(address)?["ifname"]);
         Interfaces = [.. uplinks.Concat([bridge?.Name, Tunnel.Device, _mesh.Device]).OfType<string>().Distinct()];
     }
@@ -173,7 +181,9 @@ internal sealed class PodRoutes
     {
         if (failure is not null && !_hasFailed)
             _loop.Request();
-        (Failure, _hasFailed, _complete) = (_hasFailed ? failure : null, failure is not null, failure is null ? wanted : null);
+        Failure = _hasFailed ? failure : null;
+        _hasFailed = failure is not null;
+        _complete = failure is null ? wanted : null;
     }
 
     /// <summary>No backoff: one node that the kernel refuses must not delay the routes to new nodes.</summary>

@@ -66,7 +66,9 @@ internal sealed class ProbePod : IDisposable
         if ((await tools.ListAsync("ip", "link show type veth", cancel)).Exists(link => (string?)link["ifname"] == Device))
             await ((Task)tools.RunAsync(["ip", "link", "delete", Device], cancel)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // A bridge may take the lowest MAC address of its ports. The inner one stays the same for the node's neighbour table.
-        var (path, outer, inner) = (NetworkNamespaces.PathOf(_namespace), "fe:ff:ff:ff:ff:ff", "02:ba:11:a5:70:01");
+        var path = NetworkNamespaces.PathOf(_namespace);
+        var outer = "fe:ff:ff:ff:ff:ff";
+        var inner = "02:ba:11:a5:70:01";
         string[] outside =
         [
             $"link add {Device} address {outer} mtu {bridge.Mtu} type veth peer name {InnerDevice} address {inner}",

@@ -69,7 +69,8 @@ internal sealed record SourceRules(
 
     private NftChain Translation(string name, IPAddress source)
     {
-        var (mark, snat) = ($"0x{1u << MasqueradeBit:x}", $"snat to {source.InRule} fully-random");
+        var mark = $"0x{1u << MasqueradeBit:x}";
+        var snat = $"snat to {source.InRule} fully-random";
         return new(
             _ip,
             name,

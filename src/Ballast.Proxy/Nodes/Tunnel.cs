@@ -93,7 +93,8 @@ internal sealed class Tunnel(IPAddress local, NodeNetwork network, IReadOnlyList
 
     private static List<string> Changes(IEnumerable<string> present, IEnumerable<string> wanted, Func<string, string, string> command)
     {
-        var (have, want) = (present.ToList(), wanted.ToList());
+        var have = present.ToList();
+        var want = wanted.ToList();
         return [.. have.Except(want).Select(entry => command("delete", entry)), .. want.Except(have).Select(e => command("replace", e))];
     }
 

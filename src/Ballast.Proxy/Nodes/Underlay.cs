@@ -14,7 +14,8 @@ internal sealed class Underlay
 
     private Underlay(List<JsonNode> interfaces, List<Route> routes)
     {
-        (_interfaces, _routes) = (interfaces, routes);
+        _interfaces = interfaces;
+        _routes = routes;
         _holders = interfaces
             .Where(link => !HasPrefix(link, TunnelLink.Prefix))
             .SelectMany(AddressesOf, (link, address) => (link, address))

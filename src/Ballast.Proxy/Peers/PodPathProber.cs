@@ -55,7 +55,8 @@ internal sealed class PodPathProber(
         var paths = new Dictionary<(Peer, string), ProbedPath>();
         foreach (var route in routes.Current.Where(HasGateway))
         {
-            var (peer, range) = (Peer.Of(route.Node)!, $"{route.Range}");
+            var peer = Peer.Of(route.Node)!;
+            var range = $"{route.Range}";
             var path = paths[(peer, range)] = _paths.GetValueOrDefault((peer, range)) ?? new(peer, range) { Route = route };
             path.Route = route;
         }
@@ -74,7 +75,8 @@ internal sealed class PodPathProber(
 
     private async Task ProbeAsync(ProbedPath path, CancellationToken cancel)
     {
-        var (gateway, started) = (PodRoute.GatewayOf(path.Route.Range), context.Time.GetTimestamp());
+        var gateway = PodRoute.GatewayOf(path.Route.Range);
+        var started = context.Time.GetTimestamp();
         if (!await probes.Ping(gateway, cancel))
         {
             // Side by side, so that the verdict comes before a client's last SYN within three seconds.
@@ -123,7 +125,10 @@ internal sealed class PodPathProber(
             return;
         SetFaults(path, health.Has(path.Finding(Fact.ProbePodHasAnswered)) ? [Fact.RangeIsAvoided] : []);
         if (IsTimeToExplain(path))
-            (path.Report, path.IsKnown) = (PathDiagnosis.NotForwarded(path.Route), true);
+        {
+            path.Report = PathDiagnosis.NotForwarded(path.Route);
+            path.IsKnown = true;
+        }
     }
 
     /// <returns>Null if that cannot be tried.</returns>
@@ -148,7 +153,11 @@ internal sealed class PodPathProber(
 
     private void SetWorking(ProbedPath path)
     {
-        (path.BrokenAt, path.ExplainedAt, path.Report, path.ProbePodMisses, path.IsKnown) = (null, null, null, 0, true);
+        path.BrokenAt = null;
+        path.ExplainedAt = null;
+        path.Report = null;
+        path.ProbePodMisses = 0;
+        path.IsKnown = true;
         if (health.SetFaults(path.Peer, path.Range))
             _log.LogInformation("The path to {Range} of node {Node} works again", path.Range, path.Peer.Name);
     }
@@ -173,7 +182,8 @@ internal sealed class PodPathProber(
 
     private async Task ReportAsync(CancellationToken cancel)
     {
-        var (started, hasReported) = (context.Time.GetTimestamp(), false);
+        var started = context.Time.GetTimestamp();
+        var hasReported = false;
         while (true)
         {
             await Ticker.NextAsync(options.PathProbePeriod, context.Time, cancel);

@@ -38,8 +38,12 @@ internal sealed class PolicyEnforcer
         ComponentContext context
     )
     {
-        (_node, _informers, _nodes, _log) = (options.NodeName, informers, nodes, context.Logs.CreateLogger<PolicyEnforcer>());
-        (_client, _time) = (client, context.Time);
+        _node = options.NodeName;
+        _informers = informers;
+        _nodes = nodes;
+        _log = context.Logs.CreateLogger<PolicyEnforcer>();
+        _client = client;
+        _time = context.Time;
         _table = new(PolicyRules.Table, tools, repairs);
         _loop = new("network policies", TimeSpan.FromMilliseconds(50), options.SyncPeriod, context);
         _policies = informers.For<V1NetworkPolicy>();
@@ -114,7 +118,8 @@ internal sealed class PolicyEnforcer
 
     private async Task<PolicyPods> PodsAsync(CancellationToken cancel)
     {
-        var (pods, namespaces) = (_informers.For<V1Pod>(), _informers.For<V1Namespace>());
+        var pods = _informers.For<V1Pod>();
+        var namespaces = _informers.For<V1Namespace>();
         if (!_watchesPods)
         {
             _watchesPods = true;

@@ -19,7 +19,8 @@ internal sealed class PolicyPods
         All = [.. pods.Where(HasOwnNetwork)];
         Local = All.Where(pod => pod.Spec.NodeName == node).ToLookup(pod => pod.Namespace());
         Remote = All.Where(pod => pod.Spec.NodeName != node);
-        (_byNamespace, _namespaces) = (All.ToLookup(pod => pod.Namespace()), namespaces);
+        _byNamespace = All.ToLookup(pod => pod.Namespace());
+        _namespaces = namespaces;
         // An address can be given to a new pod while the API still shows the old one. Another node cannot claim that of a pod here.
         _addresses = All.OrderBy(pod => pod.Spec.NodeName != node)
             .ThenBy(pod => pod.DeletionTimestamp() is not null)

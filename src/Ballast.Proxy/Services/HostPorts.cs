@@ -53,7 +53,8 @@ internal sealed class HostPorts(Informer<V1Pod> pods)
             from rule in new[] { $"{match} {ip} saddr {{ {near} }} {masquerade}", $"{match} dnat to {port.Target.InRule}" }
             select rule;
         yield return new NftChain(ip, Chain, rules);
-        var (local, notLoopback) = ($"fib daddr type local jump {Chain}", $"{ip} daddr != {loopback}");
+        var local = $"fib daddr type local jump {Chain}";
+        var notLoopback = $"{ip} daddr != {loopback}";
         yield return new NftChain(ip, $"{Chain}-prerouting", $"{notLoopback} {local}") { Hook = "nat hook prerouting priority -90" };
         // The kernel cannot route from ::1 to a pod. For IPv4, portmap has set route_localnet.
         yield return new NftChain(ip, $"{Chain}-output", ip == IPFamily.V4 ? local : $"{notLoopback} {local}")

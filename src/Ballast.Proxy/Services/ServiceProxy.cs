@@ -55,14 +55,22 @@ internal sealed class ServiceProxy
         ComponentContext context
     )
     {
-        (_options, _catalog, _nodes, _health, _hostPorts, _interfaces) = (options, catalog, nodes, health, hostPorts, interfaces);
-        (_time, _log) = (context.Time, context.Logs.CreateLogger<ServiceProxy>());
+        _options = options;
+        _catalog = catalog;
+        _nodes = nodes;
+        _health = health;
+        _hostPorts = hostPorts;
+        _interfaces = interfaces;
+        _time = context.Time;
+        _log = context.Logs.CreateLogger<ServiceProxy>();
         _changed = new(_time.GetUtcNow());
         Loop = new("Service rules", options.MinSyncPeriod, options.SyncPeriod, context);
         _rules = new(options);
         _table = new(ServiceRules.Table, tools, repairs);
         _backlog = new(_table, destination => _claims.Winner(destination) is { } winner ? _rules.Of(winner) : [], Declared);
-        (_flows, _balancer, _resets) = (new(options, tools, context), new(context), new(options, tools, context));
+        _flows = new(options, tools, context);
+        _balancer = new(context);
+        _resets = new(options, tools, context);
         _healthChecks = new(() => !Loop.IsStuck, context.Logs);
         _healthChecks.Failed += (key, why) =>
         {
@@ -137,7 +145,8 @@ internal sealed class ServiceProxy
 
     private async Task SyncAsync(bool verify, CancellationToken cancel)
     {
-        var (started, full) = (_time.GetTimestamp(), !_table.IsInSync);
+        var started = _time.GetTimestamp();
+        var full = !_table.IsInSync;
         var keys = _changed.Keys;
         await _conflicts.LookAsync(keys, verify, cancel);
         var affected = RefreshView();

@@ -57,7 +57,8 @@ internal sealed class ServiceRules(ProxyOptions options)
     /// <summary>Each object comes after those that it needs. The element that lets traffic in comes last.</summary>
     public IEnumerable<NftObject> Of(Frontend frontend)
     {
-        var (ip, key) = (frontend.Destination.Family, frontend.Destination.ToString());
+        var ip = frontend.Destination.Family;
+        var key = frontend.Destination.ToString();
         foreach (var address in frontend.Hairpins)
             yield return new NftElement(ip, "hairpins", $"{address.InRule} . {address.InRule}");
         if (frontend.SourceRanges is { } ranges)
@@ -145,7 +146,8 @@ internal sealed class ServiceRules(ProxyOptions options)
 
     private IEnumerable<NftObject> Dispatch(string map, Frontend frontend, IReadOnlyList<IPEndPoint> endpoints)
     {
-        var (ip, key) = (frontend.Destination.Family, frontend.Destination.ToString());
+        var ip = frontend.Destination.Family;
+        var key = frontend.Destination.ToString();
         // A traffic policy of Local with no endpoint here. The client's next attempt may reach another node.
         if (endpoints.Count == 0)
             return [new NftElement(ip, map, key, "drop")];
@@ -159,8 +161,10 @@ internal sealed class ServiceRules(ProxyOptions options)
 
     private IEnumerable<NftObject> Random(string map, Frontend frontend, IReadOnlyList<IPEndPoint> endpoints, string masquerade)
     {
-        var (ip, key) = (frontend.Destination.Family, frontend.Destination.ToString());
-        var (pick, targets) = ($"{map}-pick-{endpoints.Count}", $"{map}-endpoints-{endpoints.Count}");
+        var ip = frontend.Destination.Family;
+        var key = frontend.Destination.ToString();
+        var pick = $"{map}-pick-{endpoints.Count}";
+        var targets = $"{map}-endpoints-{endpoints.Count}";
         var (roll, choice) = Choice(ip, endpoints.Count);
         // A map for each chain, because nft 1.0.6 can only use such a map in the transaction that creates it.
         yield return new NftSet(ip, targets, $"typeof {choice} : {ip} daddr . th dport");
@@ -181,8 +185,13 @@ internal sealed class ServiceRules(ProxyOptions options)
     /// </remarks>
     private IEnumerable<NftObject> Sticky(string map, Frontend frontend, IReadOnlyList<IPEndPoint> endpoints, string masquerade)
     {
-        var (ip, key, count) = (frontend.Destination.Family, frontend.Destination.ToString(), endpoints.Count);
-        var (send, targets, draw, tags) = ($"{map}-send", $"{map}-tagged", $"{map}-draw-{count}", $"{map}-tags-{count}");
+        var ip = frontend.Destination.Family;
+        var key = frontend.Destination.ToString();
+        var count = endpoints.Count;
+        var send = $"{map}-send";
+        var targets = $"{map}-tagged";
+        var draw = $"{map}-draw-{count}";
+        var tags = $"{map}-tags-{count}";
         var (roll, choice) = Choice(ip, count);
         yield return new NftSet(
             ip,

@@ -55,7 +55,8 @@ internal sealed class HealthCheckPorts(Func<bool> proxyIsHealthy, ILoggerFactory
 
     private Task AnswerAsync(HttpContext http)
     {
-        var (check, healthy) = (_published.GetValueOrDefault(http.Connection.LocalPort), proxyIsHealthy());
+        var check = _published.GetValueOrDefault(http.Connection.LocalPort);
+        var healthy = proxyIsHealthy();
         http.Response.Headers["X-Load-Balancing-Endpoint-Weight"] = $"{check.LocalEndpoints}";
         var details = new JsonObject
         {

@@ -28,7 +28,8 @@ internal static class MarkRouting
     /// <returns>Whether anything had to be changed.</returns>
     public static async Task<bool> EnsureAsync(string device, int mtu, IPNetwork pods, NetworkTools tools, CancellationToken cancel)
     {
-        var (ip, hasChanged) = (IPFamily.Of(pods.BaseAddress), false);
+        var ip = IPFamily.Of(pods.BaseAddress);
+        var hasChanged = false;
         var routes = await tools.ListAsync("ip", $"-N -{ip.Version} route show table all default dev {device}", cancel);
         // With src_valid_mark, rp_filter looks for a marked packet's sender as if a marked answer had come out of the tunnel.
         if (ip == IPFamily.V4 && !await HasRuleAsync(ip, $"{WayBack} iif {device}", tools, cancel))

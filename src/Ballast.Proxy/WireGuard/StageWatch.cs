@@ -35,7 +35,11 @@ internal sealed class StageWatch
 
     public StageWatch(ProxyOptions options, ApiClient client, SharedInformerFactory informers, ClusterNodes nodes, ComponentContext context)
     {
-        (_client, _informers, _nodes, _time, _log) = (client, informers, nodes, context.Time, context.Logs.CreateLogger<StageWatch>());
+        _client = client;
+        _informers = informers;
+        _nodes = nodes;
+        _time = context.Time;
+        _log = context.Logs.CreateLogger<StageWatch>();
         if (options.ProbeStateFile is { } beside)
             _file = new(WireGuardApi.StageFileBeside(beside), _log);
     }

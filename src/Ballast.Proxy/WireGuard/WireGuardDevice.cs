@@ -94,7 +94,8 @@ internal sealed class WireGuardDevice(NetworkTools tools, TimeProvider time, ILo
     {
         if ((string?)In(underlay)?["ifname"] is { } name)
             await tools.RunAsync(["ip", "link", "delete", name], cancel);
-        (_privateKey, PublicKey) = (null, null);
+        _privateKey = null;
+        PublicKey = null;
     }
 
     /// <returns>Whether it has a key and its port.</returns>
@@ -105,7 +106,8 @@ internal sealed class WireGuardDevice(NetworkTools tools, TimeProvider time, ILo
         Peers = lines.Skip(1).Select(fields => WireGuardPeer.Parse(fields, time.GetUtcNow())).ToDictionary(peer => peer.PublicKey);
         if (lines is not [[not "(none)" and var secret, var published, var port, ..], ..])
             return false;
-        (_privateKey, PublicKey) = (secret, published);
+        _privateKey = secret;
+        PublicKey = published;
         return port == $"{WireGuardApi.Port}";
     }
 

@@ -49,14 +49,17 @@ public sealed class DomainCounts(string topologyKey, Func<NodeInfo, int> count)
         _domains.Clear();
         Array.Clear(_pods);
         Array.Clear(_nodes);
-        (_domainOf, _onNode, Total) = (new int[nodes.Length], new int[nodes.Length], 0);
+        _domainOf = new int[nodes.Length];
+        _onNode = new int[nodes.Length];
+        Total = 0;
         foreach (var node in nodes)
             Add(node);
     }
 
     internal void CountAgain(NodeInfo node)
     {
-        var (domain, before) = (_domainOf[node.Place], _onNode[node.Place]);
+        var domain = _domainOf[node.Place];
+        var before = _onNode[node.Place];
         if (domain >= 0 && before >= 0)
         {
             _pods[domain] -= before;
@@ -70,7 +73,8 @@ public sealed class DomainCounts(string topologyKey, Func<NodeInfo, int> count)
     {
         var domain = node.Labels.TryGetValue(topologyKey, out var value) ? NumberOf(value) : Outside;
         var pods = count(node);
-        (_domainOf[node.Place], _onNode[node.Place]) = (domain, pods);
+        _domainOf[node.Place] = domain;
+        _onNode[node.Place] = pods;
         if (domain < 0 || pods < 0)
             return;
         _pods[domain] += pods;

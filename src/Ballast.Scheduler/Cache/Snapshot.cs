@@ -57,7 +57,8 @@ public sealed class Snapshot
         else
             foreach (var place in CollectionsMarshal.AsSpan(_changes)[(int)(counts.Seen - _forgotten)..])
                 counts.CountAgain(_nodes[place]);
-        (counts.Seen, counts.LastUsed) = (now, ++_uses);
+        counts.Seen = now;
+        counts.LastUsed = ++_uses;
         return counts;
     }
 

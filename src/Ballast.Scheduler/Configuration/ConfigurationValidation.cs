@@ -81,7 +81,8 @@ internal static class ConfigurationValidation
         var seen = new Dictionary<string, int>();
         for (var i = 0; i < profiles.Count; i++)
         {
-            var (profile, at) = (profiles[i], path.Index(i));
+            var profile = profiles[i];
+            var at = path.Index(i);
             if (profile.SchedulerName.Length == 0)
                 yield return FieldError.Required(at.Child("schedulerName"), "");
             else if (!seen.TryAdd(profile.SchedulerName, i))
@@ -145,7 +146,8 @@ internal static class ConfigurationValidation
         var seen = new HashSet<string>();
         for (var i = 0; i < profile.PluginConfig.Count; i++)
         {
-            var (name, args) = (profile.PluginConfig[i].Name, path.Index(i).Child("args"));
+            var name = profile.PluginConfig[i].Name;
+            var args = path.Index(i).Child("args");
             if (!PluginRegistry.Names.Contains(name))
                 yield return FieldError.NotFound(path.Index(i).Child("name"), name);
             if (!seen.Add(name))
@@ -176,7 +178,8 @@ internal static class ConfigurationValidation
 
     private static IEnumerable<FieldError> Preemption(DefaultPreemptionArgs args, FieldPath path)
     {
-        var (percentage, absolute) = (path.Child("minCandidateNodesPercentage"), path.Child("minCandidateNodesAbsolute"));
+        var percentage = path.Child("minCandidateNodesPercentage");
+        var absolute = path.Child("minCandidateNodesAbsolute");
         foreach (var error in Range(args.MinCandidateNodesPercentage, 100, percentage))
             yield return error;
         if (args.MinCandidateNodesAbsolute < 0)
@@ -254,7 +257,8 @@ internal static class ConfigurationValidation
         foreach (var error in Names(args.IgnoredResourceGroups, groups))
             yield return error;
 
-        var (strategy, at) = (args.ScoringStrategy, path.Child("scoringStrategy"));
+        var strategy = args.ScoringStrategy;
+        var at = path.Child("scoringStrategy");
         if (!Strategies.Contains(strategy.Type))
             yield return FieldError.NotSupported(at.Child("type"), strategy.Type, Strategies);
         for (var i = 0; i < strategy.Resources.Count; i++)
@@ -320,7 +324,8 @@ internal static class ConfigurationValidation
             yield return FieldError.Invalid(type, args.DefaultingType, "when .defaultConstraints are not empty");
         for (var i = 0; i < args.DefaultConstraints.Count; i++)
         {
-            var (constraint, at) = (args.DefaultConstraints[i], path.Child("defaultConstraints").Index(i));
+            var constraint = args.DefaultConstraints[i];
+            var at = path.Child("defaultConstraints").Index(i);
             if (constraint.MaxSkew <= 0)
                 yield return FieldError.Invalid(at.Child("maxSkew"), constraint.MaxSkew, "not in valid range (0, inf)");
             if (string.IsNullOrEmpty(constraint.TopologyKey))
@@ -376,7 +381,8 @@ internal static class ConfigurationValidation
         var managed = new HashSet<string>();
         for (var i = 0; i < extenders.Count; i++)
         {
-            var (extender, at) = (extenders[i], path.Index(i));
+            var extender = extenders[i];
+            var at = path.Index(i);
             if (!Uri.TryCreate(extender.UrlPrefix, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
                 yield return FieldError.Invalid(at.Child("urlPrefix"), extender.UrlPrefix, "must be an http or https URL");
             if (extender.PrioritizeVerb.Length > 0 && extender.Weight <= 0)
@@ -385,7 +391,8 @@ internal static class ConfigurationValidation
                 yield return FieldError.Invalid(at.Child("httpTimeout"), "must be zero or positive");
             for (var j = 0; j < extender.ManagedResources.Count; j++)
             {
-                var (name, field) = (extender.ManagedResources[j].Name, at.Child("managedResources").Index(j).Child("name"));
+                var name = extender.ManagedResources[j].Name;
+                var field = at.Child("managedResources").Index(j).Child("name");
                 foreach (var problem in NameRules.QualifiedName(name))
                     yield return FieldError.Invalid(field, name, problem);
                 if (!name.Contains('/', StringComparison.Ordinal) || name.Contains("kubernetes.io/", StringComparison.Ordinal))

@@ -50,7 +50,8 @@ internal static class SchedulerFile
         var all = new PluginArguments();
         foreach (var plugin in profile["pluginConfig"].Items().Where(plugin => plugin["args"].IsSet))
         {
-            var (name, args) = (plugin["name"].Text(), plugin["args"]);
+            var name = plugin["name"].Text();
+            var args = plugin["args"];
             T Read<T>()
                 where T : PluginArgs
             {

@@ -193,7 +193,9 @@ internal sealed class HttpExtender : IDisposable
             data.Length > 0 ? data
             : file.Length > 0 ? File.ReadAllBytes(file)
             : [];
-        var (ca, certificate, key) = (Read(tls.CaData, tls.CaFile), Read(tls.CertData, tls.CertFile), Read(tls.KeyData, tls.KeyFile));
+        var ca = Read(tls.CaData, tls.CaFile);
+        var certificate = Read(tls.CertData, tls.CertFile);
+        var key = Read(tls.KeyData, tls.KeyFile);
         var own =
             certificate.Length == 0
                 ? null

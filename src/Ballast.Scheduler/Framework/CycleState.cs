@@ -13,8 +13,11 @@ public sealed class CycleState
         _data = new ICycleData?[other._data.Length];
         for (var i = 0; i < _data.Length; i++)
             _data[i] = other._data[i]?.Copy();
-        (SkipFilter, SkipScore) = (other.SkipFilter, other.SkipScore);
-        (Filters, Candidates, RestrictedBy) = (other.Filters, other.Candidates, other.RestrictedBy);
+        SkipFilter = other.SkipFilter;
+        SkipScore = other.SkipScore;
+        Filters = other.Filters;
+        Candidates = other.Candidates;
+        RestrictedBy = other.RestrictedBy;
     }
 
     /// <summary>Plugins whose Filter has nothing to say about this pod.</summary>

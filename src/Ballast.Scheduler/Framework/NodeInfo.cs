@@ -14,25 +14,31 @@ public sealed class NodeInfo
     public NodeInfo(string name)
     {
         Name = name;
-        (_pods, _affinePods, _usedPorts, Allocatable, Requested, NonZeroRequested) = ([], [], [], new(), new(), new());
+        _pods = [];
+        _affinePods = [];
+        _usedPorts = [];
+        Allocatable = new();
+        Requested = new();
+        NonZeroRequested = new();
     }
 
     private NodeInfo(NodeInfo other)
     {
-        (Name, Place) = (other.Name, other.Place);
+        Name = other.Name;
+        Place = other.Place;
         // Every pod reads these on hundreds of nodes. Allocated first, they lie next to this object, which saves a cache miss each.
-        (Allocatable, Requested, NonZeroRequested) = (other.Allocatable.Clone(), other.Requested.Clone(), other.NonZeroRequested.Clone());
+        Allocatable = other.Allocatable.Clone();
+        Requested = other.Requested.Clone();
+        NonZeroRequested = other.NonZeroRequested.Clone();
         _pods = [.. other._pods];
         _affinePods = [.. other._affinePods];
         _usedPorts = [.. other._usedPorts];
-        (Node, IsUnschedulable, Labels, Taints, AllowedPods, Images) = (
-            other.Node,
-            other.IsUnschedulable,
-            other.Labels,
-            other.Taints,
-            other.AllowedPods,
-            other.Images
-        );
+        Node = other.Node;
+        IsUnschedulable = other.IsUnschedulable;
+        Labels = other.Labels;
+        Taints = other.Taints;
+        AllowedPods = other.AllowedPods;
+        Images = other.Images;
         PodsWithRequiredAntiAffinity = other.PodsWithRequiredAntiAffinity;
     }
 

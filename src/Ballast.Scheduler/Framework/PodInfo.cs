@@ -11,7 +11,9 @@ public sealed class PodInfo
     public PodInfo(V1Pod pod)
     {
         Pod = pod;
-        (Key, Uid, Priority) = (ObjectKey.Of(pod), pod.Metadata.Uid, pod.Spec.Priority ?? 0);
+        Key = ObjectKey.Of(pod);
+        Uid = pod.Metadata.Uid;
+        Priority = pod.Spec.Priority ?? 0;
         IsTerminating = pod.Metadata.DeletionTimestamp is not null;
         Labels = pod.Metadata.Labels ?? NoLabels;
         Requests = PodRequests.Of(pod, withDefaults: false);

@@ -16,7 +16,8 @@ internal static class PodRequests
     /// </summary>
     public static Resources Of(V1Pod pod, bool withDefaults)
     {
-        var (spec, status) = (pod.Spec, pod.Status);
+        var spec = pod.Spec;
+        var status = pod.Status;
         var running = new Resources();
         foreach (var container in spec.Containers ?? [])
             running.Include(Of(pod, container, status?.ContainerStatuses, withDefaults));

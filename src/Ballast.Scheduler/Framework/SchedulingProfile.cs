@@ -31,9 +31,11 @@ internal sealed class SchedulingProfile
         QueueSort = plugins.At<IQueueSortPlugin>().Single();
         Enqueue = [.. plugins.All.OfType<IEnqueueExtensions>()];
         Queueing = new(plugins.At<IPreEnqueuePlugin>(), Enqueue);
-        (_preFilter, _filter) = (plugins.At<IPreFilterPlugin>(), [.. plugins.At<IFilterPlugin>()]);
+        _preFilter = plugins.At<IPreFilterPlugin>();
+        _filter = [.. plugins.At<IFilterPlugin>()];
         _preFilterExtensions = [.. _preFilter.OfType<IPreFilterExtensions>()];
-        (_postFilter, _preScore) = (plugins.At<IPostFilterPlugin>(), plugins.At<IPreScorePlugin>());
+        _postFilter = plugins.At<IPostFilterPlugin>();
+        _preScore = plugins.At<IPreScorePlugin>();
         _filtered = new(_batch);
         _score =
         [
@@ -41,7 +43,8 @@ internal sealed class SchedulingProfile
                 .At<IScorePlugin>()
                 .Select(p => (p, plugins.WeightOf(p), p is INodeLocalPlugin ? new PodBatch.Results<long>(_batch) : null)),
         ];
-        (_reserve, _preBind) = (plugins.At<IReservePlugin>(), plugins.At<IPreBindPlugin>());
+        _reserve = plugins.At<IReservePlugin>();
+        _preBind = plugins.At<IPreBindPlugin>();
         _bind = plugins.At<IBindPlugin>()[0];
         foreach (var plugin in _postFilter)
             plugin.Attach(this);
@@ -257,7 +260,8 @@ internal sealed class SchedulingProfile
     /// <summary>The filters alone, as a simulation needs them.</summary>
     public Status? RunFilter(CycleState state, PodInfo pod, NodeInfo node)
     {
-        var (filters, calls) = (state.Filters ?? _filter, state.FilterCalls);
+        var filters = state.Filters ?? _filter;
+        var calls = state.FilterCalls;
         for (var i = 0; i < filters.Length; i++)
         {
             if (i < calls.Length)

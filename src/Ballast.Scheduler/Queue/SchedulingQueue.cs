@@ -35,7 +35,9 @@ public sealed class SchedulingQueue : IDisposable
     /// <param name="options">The timing settings.</param>
     public SchedulingQueue(IQueueSortPlugin sort, IReadOnlyDictionary<string, QueueingRules> rules, QueueOptions options, TimeProvider time)
     {
-        (_rules, _options, _time) = (rules, options, time);
+        _rules = rules;
+        _options = options;
+        _time = time;
         int Compare(QueuedPod a, QueuedPod b) =>
             sort.Compare(a, b) is not 0 and var order ? order : string.CompareOrdinal(a.Info.Uid, b.Info.Uid);
         int CompareBackoff(QueuedPod a, QueuedPod b) =>

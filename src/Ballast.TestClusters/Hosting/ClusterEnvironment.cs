@@ -27,7 +27,8 @@ internal sealed class ClusterEnvironment : IDisposable
 
     public ClusterEnvironment(TestClusterOptions options)
     {
-        (Options, _log) = (options, options.Log);
+        Options = options;
+        _log = options.Log;
         Context = new(_log is null ? NullLoggerFactory.Instance : KlogLoggerFactory.Create(options.Verbosity, Clock, Write), Clock);
         _webhooks = new(() =>
             new(
@@ -102,7 +103,8 @@ internal sealed class ClusterEnvironment : IDisposable
 
     public void Dispose()
     {
-        (_isDisposed, _log) = (true, null);
+        _isDisposed = true;
+        _log = null;
         Clock.CancelTimers();
         Authority.Dispose();
         Directory.Delete(_folder, recursive: true);

@@ -55,7 +55,8 @@ internal sealed class FaultInjector
     private static Task RefuseAsync(Fault fault, HttpStatusCode status, ApiRequest request)
     {
         fault.Record();
-        var (resource, name) = (new GroupResource(request.Info.Group, request.Info.Resource), request.Info.Name);
+        var resource = new GroupResource(request.Info.Group, request.Info.Resource);
+        var name = request.Info.Name;
         var refusal = status switch
         {
             HttpStatusCode.Conflict when request.Info.Verb == "create" => StatusException.AlreadyExists(resource, name),
@@ -112,7 +113,8 @@ internal sealed class FaultInjector
 
     private StatusException? Expired(ApiRequest request)
     {
-        var (query, oldest) = (request.Http.Request.Query, Interlocked.Read(ref _oldestVersion));
+        var query = request.Http.Request.Query;
+        var oldest = Interlocked.Read(ref _oldestVersion);
         // With initial events, the version only says how new they must be.
         return
             query["sendInitialEvents"] != "true"

@@ -14,7 +14,9 @@ internal static class AdoptCommand
             "Take over this host from kubeadm, under its running pods. Control planes come first."
         ).WithExamples("ballast adopt --dry-run      # the checks, and what becomes of each flag", "ballast adopt", "ballast adopt --undo");
         var undo = new Option<bool>("--undo") { Description = "Give the host back to kubeadm, as it was." };
-        var (dryRun, wait, ignored) = (InitCommand.DryRunOption(), InitCommand.WaitOption(), HostSelection.IgnoredOption());
+        var dryRun = InitCommand.DryRunOption();
+        var wait = InitCommand.WaitOption();
+        var ignored = HostSelection.IgnoredOption();
         dryRun.Description = "Check, and show the plan. Change nothing.";
         foreach (var option in new Option[] { undo, dryRun, ignored, wait })
             command.Options.Add(option);

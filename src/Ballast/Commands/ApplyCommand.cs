@@ -152,7 +152,9 @@ internal sealed class ApplyCommand
 
     private async Task<int> RunAsync(ParseResult result, CancellationToken cancel)
     {
-        var (path, options, isJson) = (result.GetValue(_file)!, OptionsOf(result), _output.IsJson(result));
+        var path = result.GetValue(_file)!;
+        var options = OptionsOf(result);
+        var isJson = _output.IsJson(result);
         var file = ClusterFile.Read(path, ClusterFileUse.Machines, InitCommand.Components);
         var console = new ApplyConsole(isJson ? Console.Error : Console.Out, TimeProvider.System) { ShowsDiffs = options.DryRun };
         // Only warnings: a patch may have the hosts run upstream's program.
@@ -180,7 +182,9 @@ internal sealed class ApplyCommand
 
     private ApplyOptions OptionsOf(ParseResult result)
     {
-        var (from, backup, key) = (result.GetValue(_restoreFrom), result.GetValue(_backup), result.GetValue(_backupKey));
+        var from = result.GetValue(_restoreFrom);
+        var backup = result.GetValue(_backup);
+        var key = result.GetValue(_backupKey);
         if (from is null && (backup ?? key) is not null)
             throw new ClusterException($"{(backup is null ? _backupKey : _backup).Name} is only for --restore-from", 2);
         if (from is null && result.GetValue(_rehearse))

@@ -47,7 +47,8 @@ internal sealed class ApplyConsole(TextWriter plans, TimeProvider time) : IApply
 
     public async Task RunAsync(string host, string title, Func<Task> work)
     {
-        var (start, running) = (time.GetTimestamp(), work());
+        var start = time.GetTimestamp();
+        var running = work();
         var line = host.Length == 0 ? title : $"{host}: {title}";
         for (var wait = Short; await Task.WhenAny(running, Task.Delay(wait, time)) != running; wait = RemindEvery)
             await Console.Error.WriteLineAsync(wait == Short ? $"… {line}" : $"… {line} ({Seconds()} s so far)");

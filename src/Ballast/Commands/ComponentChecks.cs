@@ -28,7 +28,8 @@ internal sealed partial class ComponentChecks : IComponentChecks
     /// </summary>
     public async Task<IReadOnlyList<string>> ProblemsAsync(ClusterFile file)
     {
-        var (host, problems) = (new Host("host", IPAddress.Loopback, new("/nonexistent")), new List<string>());
+        var host = new Host("host", IPAddress.Loopback, new("/nonexistent"));
+        var problems = new List<string>();
         var pods = new HostFiles(file.Cluster, host, TimeProvider.System).Pods.ControlPlane(["https://localhost:2379"]);
         // A patch may swap in another program.
         foreach (var pod in pods.Where(pod => pod.KeepsCommandWith(file.ControlPlanePatches)))
@@ -46,7 +47,8 @@ internal sealed partial class ComponentChecks : IComponentChecks
 
     public async Task<(string? Problem, IReadOnlyList<string> Warnings)> CheckAsync(IReadOnlyList<string> command, string? configuration)
     {
-        var (component, flags) = (command[0], command.Skip(1).ToList());
+        var component = command[0];
+        var flags = command.Skip(1).ToList();
         if (CommandLine.Parse(CommandOf(component), [.. flags]).Errors is [_, ..] errors)
             return (string.Join("; ", errors.Select(error => error.Message)), []);
         return component switch

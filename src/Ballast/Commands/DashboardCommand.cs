@@ -61,10 +61,8 @@ internal static class DashboardCommand
             async (machines, result, cancel) =>
             {
                 using var logs = KlogLoggerFactory.Create(2);
-                var (server, source) = (
-                    Server(result, new(logs, TimeProvider.System)),
-                    new MachineDashboard(machines, TimeProvider.System)
-                );
+                var server = Server(result, new(logs, TimeProvider.System));
+                var source = new MachineDashboard(machines, TimeProvider.System);
                 await source.RunAsync(() => server.RelayAsync(() => source.Page, cancel), cancel);
                 return 0;
             }

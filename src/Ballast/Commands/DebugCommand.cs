@@ -28,7 +28,8 @@ internal static class DebugCommand
             "stacks",
             "Print the stack of each thread. Needs elfutils. Exit code 3 if stacks are missing."
         ).WithExamples("ballast debug stacks kube-apiserver@control-plane-1", "ballast debug stacks -f cluster.yaml kubelet@worker-1");
-        var (scope, target) = (new HostSetSelection(command), TargetOf(command));
+        var scope = new HostSetSelection(command);
+        var target = TargetOf(command);
         command.OnRun(
             (result, _) =>
             {
@@ -51,7 +52,8 @@ internal static class DebugCommand
             "ballast debug profile kube-apiserver@control-plane-1",
             "ballast debug profile --seconds 60 --pprof cpu.pprof kube-scheduler"
         );
-        var (scope, target) = (new HostSetSelection(command), TargetOf(command));
+        var scope = new HostSetSelection(command);
+        var target = TargetOf(command);
         var seconds = new Option<int>("--seconds")
         {
             Description = "How long to take samples.",

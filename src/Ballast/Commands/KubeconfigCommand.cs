@@ -24,7 +24,8 @@ internal static class KubeconfigCommand
             Description = "With -f: lead the kubeconfig through SSH, and keep running until Ctrl+C.",
         };
         command.Options.Add(tunnel);
-        var (user, time) = (new UserKubeconfig(command), TimeProvider.System);
+        var user = new UserKubeconfig(command);
+        var time = TimeProvider.System;
         command.OnRun(
             (result, cancel) =>
             {

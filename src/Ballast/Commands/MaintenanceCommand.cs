@@ -43,7 +43,8 @@ internal sealed class MaintenanceCommand
         command.Arguments.Add(_hosts);
         foreach (var option in new Option[] { _file, _dryRun, _yes, _maxUnavailable, _timeout, _drainTimeout, _abort, _packages })
             command.Options.Add(option);
-        (_output, _patches) = (new(command), patches);
+        _output = new(command);
+        _patches = patches;
     }
 
     public static Command CreateReboot() =>
@@ -76,7 +77,8 @@ internal sealed class MaintenanceCommand
             MaxUnavailable = result.GetValue(_maxUnavailable),
             Packages = result.GetValue(_packages) ?? [],
         };
-        var (path, isJson) = (result.GetValue(_file)!, _output.IsJson(result));
+        var path = result.GetValue(_file)!;
+        var isJson = _output.IsJson(result);
         var console = new ApplyConsole(isJson ? Console.Error : Console.Out, TimeProvider.System) { ShowsDiffs = options.DryRun };
         var apply = new ClusterApply(ClusterFile.Read(path), options, console, TimeProvider.System);
         var plan = await apply.MaintainAsync(maintenance, () => result.GetValue(_yes) || Prompt.Confirm("Go on?"), cancel);

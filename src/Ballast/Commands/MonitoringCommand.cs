@@ -34,7 +34,8 @@ internal static class MonitoringCommand
             {
                 if (result.GetValue(folder) is not { Length: > 0 } path)
                     throw new ClusterException("--output-dir is empty: name a folder", 2);
-                var (hostSet, time) = (scope.Of(result), TimeProvider.System);
+                var hostSet = scope.Of(result);
+                var time = TimeProvider.System;
                 var cluster = await ScrapeConfiguration.ReadAsync(hostSet, time, cancel);
                 using (hostSet.Lock())
                     MonitoringFiles.Export(path, cluster, hostSet.First, result.GetValue(docs)!, time);
@@ -57,7 +58,8 @@ internal static class MonitoringCommand
     {
         var report = new Argument<string>("REPORT") { Description = "The report of a drill: its folder, or its JSON file." };
         var command = new Command("verify", "Check that each alert fired in its drill and ended after it. Exits with 3 if not.") { report };
-        var (cluster, output) = (new ClusterSelection(command), new Output(command));
+        var cluster = new ClusterSelection(command);
+        var output = new Output(command);
         command.OnRun(
             async (result, cancel) =>
             {

@@ -19,7 +19,8 @@ internal static class NetworkCommand
         var command = new Command("install", "Run kube-proxy beside this node's kubelet, or bring it to this build.").WithExamples(
             "ballast network install      # after kubeadm join"
         );
-        var (root, wait) = (HostSelection.RootOption(), InitCommand.WaitOption());
+        var root = HostSelection.RootOption();
+        var wait = InitCommand.WaitOption();
         command.Options.Add(root);
         command.Options.Add(wait);
         command.OnRun(

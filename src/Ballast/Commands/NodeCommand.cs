@@ -112,7 +112,8 @@ internal static class NodeCommand
         command.Options.Add(disk);
         return OnNetwork(command, new Argument<string>("HOST") { Description = HostHelp }, (hosts, host, result) =>
         {
-            var (late, lost) = (Delay("--delay", result.GetValue(delay)!, TimeSpan.FromMinutes(1)), PerMille(result.GetValue(loss)!));
+            var late = Delay("--delay", result.GetValue(delay)!, TimeSpan.FromMinutes(1));
+            var lost = PerMille(result.GetValue(loss)!);
             var write = Delay("--disk", result.GetValue(disk)!, TimeSpan.FromSeconds(1));
             var kilobits = result.GetValue(rate);
             if (kilobits < 0)

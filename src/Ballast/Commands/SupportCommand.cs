@@ -15,7 +15,9 @@ internal static class SupportCommand
             "support",
             "Gather status, logs and configuration in one archive, without credentials. Exit code 3 if a host is left out."
         ).WithExamples("ballast support -f cluster.yaml", "ballast support --max-size 10 ticket-42.tar.gz");
-        var (scope, time, file) = (new HostSetSelection(command), TimeProvider.System, ClusterFileSelection.Option("-f"));
+        var scope = new HostSetSelection(command);
+        var time = TimeProvider.System;
+        var file = ClusterFileSelection.Option("-f");
         var archive = new Argument<string?>("ARCHIVE")
         {
             Description = "The file to create. Default: ballast-support-TIME.tar.gz.",

@@ -9,7 +9,8 @@ internal sealed class TimeOption : Option<string?>
     public TimeOption(Command command, string name, string description)
         : base(name)
     {
-        (Description, HelpName) = ($"{description} Like {RecoveryTarget.Forms}.", "TIME");
+        Description = $"{description} Like {RecoveryTarget.Forms}.";
+        HelpName = "TIME";
         command.Options.Add(this);
     }
 

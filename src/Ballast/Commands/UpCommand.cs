@@ -130,7 +130,8 @@ internal static class UpCommand
                 if (result.GetValue(file) is null && (result.GetValue(dryRun) || result.GetValue(archives) is not null))
                     throw new ClusterException("--dry-run and --archives are only for a file: add -f FILE", 2);
                 var described = result.GetValue(file) is { } settings ? UpFile.Read(settings.FullName, InitCommand.Components) : null;
-                var (given, options) = (described?.Given.ToHashSet() ?? [], described?.Options ?? new());
+                var given = described?.Given.ToHashSet() ?? [];
+                var options = described?.Options ?? new();
                 options = options with
                 {
                     Name = Given(cluster.Name(result), options.Name, "--name"),
@@ -176,7 +177,8 @@ internal static class UpCommand
                 var steps = new ConsoleSteps(TimeProvider.System);
                 foreach (var warning in described?.Warnings ?? [])
                     steps.Warn(warning);
-                var (program, time) = (Environment.ProcessPath!, TimeProvider.System);
+                var program = Environment.ProcessPath!;
+                var time = TimeProvider.System;
                 var apply = new LabApply(
                     directory,
                     described,

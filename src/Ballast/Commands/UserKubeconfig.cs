@@ -43,7 +43,9 @@ internal sealed class UserKubeconfig
     /// <param name="folder">Gets the file.</param>
     public async Task<int> IssueAsync(HostAgents hosts, string folder, string flags, ParseResult result, CancellationToken cancel)
     {
-        var (user, groups, ttl) = (result.GetValue(_user)!, result.GetValue(_groups) ?? [], result.GetValue(_ttl) ?? "24h");
+        var user = result.GetValue(_user)!;
+        var groups = result.GetValue(_groups) ?? [];
+        var ttl = result.GetValue(_ttl) ?? "24h";
         if (
             groups
                 .Append(user)

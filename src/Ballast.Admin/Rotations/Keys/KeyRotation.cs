@@ -46,7 +46,8 @@ public sealed class KeyRotation(RotationKind kind, IHostSet hostSet, AwaitKeyBac
             if (!HostIdentity.IsControlPlane(hostSet.First))
                 throw new ClusterException($"{hostSet.Hosts[0].Host.Name} is not a control plane: only those have {kind.Subject}", 2);
             using var api = ClientFactory.Create(hostSet.Kubeconfig, "ballast", retryFor: StageRunner.RetryFor);
-            var (record, rotated) = (new RotationRecord(api, kind), Rotated(api));
+            var record = new RotationRecord(api, kind);
+            var rotated = Rotated(api);
             var id = await record.FindIdAsync(cancel);
             var hosts = (await record.ProgressAsync(id ?? "", cancel)).Hosts;
             if (!OneStage && hosts.Select(h => h.Name).Except(hostSet.Hosts.Select(h => h.Host.Name)).ToList() is [_, ..] others)
@@ -119,7 +120,8 @@ public sealed class KeyRotation(RotationKind kind, IHostSet hostSet, AwaitKeyBac
         CancellationToken cancel
     )
     {
-        var (rotated, servers) = (Rotated(api), new ServerKeys(hostSet, api, time));
+        var rotated = Rotated(api);
+        var servers = new ServerKeys(hostSet, api, time);
         var key = FindKey(rotated, id)
             ?? throw new ClusterException($"the new key is not in {Folder}") { Hint = "run the same command again" };
         var hosts = due.Where(host => host.IsControlPlane).Select(host => host.Host).ToList();

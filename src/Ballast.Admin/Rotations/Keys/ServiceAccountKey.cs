@@ -101,7 +101,8 @@ internal sealed class ServiceAccountKey(IHostSet hostSet, ApiClient api, ISteps 
     private async Task<string> AwaitUnusedAsync(CancellationToken cancel)
     {
         await Task.Delay(UntilReread, time, cancel);
-        var (servers, poll) = (new ServerKeys(hostSet, api, time), new Poll(TimeSpan.FromSeconds(5), UntilUnused, time));
+        var servers = new ServerKeys(hostSet, api, time);
+        var poll = new Poll(TimeSpan.FromSeconds(5), UntilUnused, time);
         while (
             (await servers.AwaitAsync((_, _) => true, cancel)).SelectMany(report => report.OldTokenUsers).Distinct().ToList()
                 is [_, ..] users

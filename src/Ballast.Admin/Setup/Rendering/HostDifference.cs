@@ -56,7 +56,8 @@ internal static class HostDifference
 
     private static IEnumerable<HostChange> OfKubeletConfiguration(string present, RenderedFile file)
     {
-        var (before, after) = (Fields(present), Fields(file.Text));
+        var before = Fields(present);
+        var after = Fields(file.Text);
         return before
             .Keys.Union(after.Keys)
             .Where(key => before.GetValueOrDefault(key) != after.GetValueOrDefault(key))
@@ -68,7 +69,8 @@ internal static class HostDifference
 
     private static IEnumerable<HostChange> OfKubeletFlags(string present, RenderedFile file)
     {
-        var (had, wanted) = (Flags(present), Flags(file.Text));
+        var had = Flags(present);
+        var wanted = Flags(file.Text);
         return wanted
             .Except(had)
             .Concat(had.Select(NameOf).Except(wanted.Select(NameOf)).Select(flag => $"no {flag}"))

@@ -91,7 +91,8 @@ public sealed class StaticPodRenderer(HostSpec spec)
     /// <summary>The endpoint takes the place of an old one. The host's own API server stays, even if it was that.</summary>
     private IReadOnlyList<string> Seeds(IReadOnlyList<string>? seeds, bool isControlPlane)
     {
-        var (own, endpoint) = (_host.Address.WithPort(_cluster.ApiPort), _cluster.ControlPlaneEndpoint);
+        var own = _host.Address.WithPort(_cluster.ApiPort);
+        var endpoint = _cluster.ControlPlaneEndpoint;
         if (seeds is null)
             return isControlPlane && own != endpoint ? [own, endpoint] : [endpoint];
         var old = seeds.Intersect(_cluster.AdditionalEndpoints.Select(other => other.HostPort)).ToList();

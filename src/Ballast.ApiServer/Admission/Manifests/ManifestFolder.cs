@@ -87,10 +87,8 @@ internal sealed class ManifestFolder(string path, IReadOnlyList<ResourceDefiniti
             ?? ProblemOf(document, before);
         if (problem is not null)
             throw new FormatException($"{document.Kind} \"{document.Name}\": {problem}");
-        var (preparation, request) = (
-            new WritePreparation(definition, time),
-            new ResourceRequest(UserInfo.ApiServer, "", "") { DryRun = true }
-        );
+        var preparation = new WritePreparation(definition, time);
+        var request = new ResourceRequest(UserInfo.ApiServer, "", "") { DryRun = true };
         preparation.DefaultCreate(request, document);
         preparation.ValidateCreate(request, document, preparation.PrepareCreate(request, document));
         return document;

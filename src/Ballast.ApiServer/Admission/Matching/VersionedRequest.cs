@@ -11,8 +11,12 @@ internal sealed class VersionedRequest
 {
     private readonly ResourceVersion _served;
 
-    private VersionedRequest(AdmissionRequest request, GroupVersion version, ResourceVersion served) =>
-        (Request, Version, _served) = (request, version, served);
+    private VersionedRequest(AdmissionRequest request, GroupVersion version, ResourceVersion served)
+    {
+        Request = request;
+        Version = version;
+        _served = served;
+    }
 
     public AdmissionRequest Request { get; }
 

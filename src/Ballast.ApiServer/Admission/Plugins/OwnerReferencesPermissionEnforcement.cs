@@ -24,7 +24,8 @@ internal sealed class OwnerReferencesPermissionEnforcement(AdmissionObjects obje
 
         foreach (var owner in Blocked(attributes.Document).ExceptBy(Blocked(attributes.Old).Select(o => o.Text("uid")), o => o.Text("uid")))
         {
-            var (apiVersion, kind) = (owner.Text("apiVersion"), owner.Text("kind"));
+            var apiVersion = owner.Text("apiVersion");
+            var kind = owner.Text("kind");
             var resource = objects.ResourceOf(new(GroupVersion.Parse(apiVersion).Group, kind));
             if (!await MayAsync("update", resource, "finalizers", owner.Text("name")))
                 throw attributes.Forbid(

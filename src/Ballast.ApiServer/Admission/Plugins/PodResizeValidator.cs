@@ -25,7 +25,8 @@ internal sealed class PodResizeValidator(AdmissionObjects objects) : IValidating
         if (node.Labels?.StringAt("kubernetes.io/os") is not (null or "linux") and var os)
             throw Refusal(attributes, "UnsupportedPlatform", $"pod resize is only supported on linux nodes, node \"{name}\" is \"{os}\"");
 
-        var (requests, allocatable) = (PodAmounts.Of(spec, "requests"), ResourceAmounts.Read(node.Object("status", "allocatable")));
+        var requests = PodAmounts.Of(spec, "requests");
+        var allocatable = ResourceAmounts.Read(node.Object("status", "allocatable"));
         var overhead = ResourceAmounts.Read(spec.Object("overhead"));
         var missing = string.Join(
             "; ",

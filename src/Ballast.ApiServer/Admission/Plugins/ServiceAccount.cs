@@ -85,7 +85,8 @@ internal sealed class ServiceAccount(AdmissionObjects objects, TimeProvider time
 
     private async Task<JsonObject> AccountOfAsync(AdmissionAttributes attributes, JsonObject spec, CancellationToken cancel)
     {
-        var (ns, name) = (attributes.Request.Namespace, spec.StringAt("serviceAccountName")!);
+        var ns = attributes.Request.Namespace;
+        var name = spec.StringAt("serviceAccountName")!;
         for (var attempt = 1; ; attempt++)
         {
             if (await objects.FindAsync(Accounts, ns, name, cancel) is { } account)

@@ -71,7 +71,8 @@ internal sealed class BoundPolicies
         {
             ValidateRead = read => read.Validate(),
         };
-        (_catalog, _authorizer) = (catalog, authorizer);
+        _catalog = catalog;
+        _authorizer = authorizer;
         _policies = new(policies.GroupResource, policy => new(policy));
         _bindings = new(bindings.GroupResource, binding => new(binding))
         {
@@ -118,7 +119,8 @@ internal sealed class BoundPolicies
             bindings = [];
         if (manifests.Bindings.Count + bindings.Count == 0)
             return [];
-        var (request, inputs) = (new AdmissionRequest(attributes, _catalog), new ExpressionInputs(_authorizer));
+        var request = new AdmissionRequest(attributes, _catalog);
+        var inputs = new ExpressionInputs(_authorizer);
         var isSpared = HasFailSafe && Heartbeats.Include(attributes);
         var matches = new List<PolicyMatch>();
         foreach (var set in (Set[])[manifests, new(bindings.Count == 0 ? [] : await _policies.GetAsync(cancel), bindings)])

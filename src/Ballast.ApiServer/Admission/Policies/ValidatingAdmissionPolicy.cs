@@ -93,7 +93,8 @@ internal sealed class ValidatingAdmissionPolicy(BoundPolicies policies, IResourc
 
         public void Add(PolicyMatch match, Violation violation, string[] actions)
         {
-            var (policy, binding) = (match.Policy.Name, match.Binding.Name);
+            var policy = match.Policy.Name;
+            var binding = match.Binding.Name;
             foreach (var action in violation.IsError && match.FailsOpen ? ["Allow"] : actions)
             {
                 Checks.Record(match, _started, violation.IsError ? "invalid_error" : "no_error", action.ToLowerInvariant());

@@ -24,7 +24,8 @@ internal sealed class MutatingAdmissionWebhook(
     {
         if (await configurations.ForAsync(attributes, cancel) is not { Count: > 0 } all)
             return;
-        var (request, inputs) = (new AdmissionRequest(attributes, catalog), new ExpressionInputs(authorizer));
+        var request = new AdmissionRequest(attributes, catalog);
+        var inputs = new ExpressionInputs(authorizer);
         foreach (var (index, webhook) in all.SelectMany(webhooks => webhooks).Index())
         {
             if (await webhook.MatchAsync(request, inputs, cancel) is not { } versioned)

@@ -23,7 +23,8 @@ internal sealed class ValidatingAdmissionWebhook(
     {
         if (await configurations.ForAsync(attributes, cancel) is not { Count: > 0 } all)
             return;
-        var (request, inputs) = (new AdmissionRequest(attributes, catalog), new ExpressionInputs(authorizer));
+        var request = new AdmissionRequest(attributes, catalog);
+        var inputs = new ExpressionInputs(authorizer);
         var matches = new List<(Webhook, VersionedRequest)>();
         foreach (var webhook in all.SelectMany(webhooks => webhooks))
             if (await webhook.MatchAsync(request, inputs, cancel) is { } versioned)

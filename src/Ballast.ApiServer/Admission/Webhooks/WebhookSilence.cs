@@ -26,7 +26,10 @@ internal sealed class WebhookSilence(TimeProvider time)
     public void Answered()
     {
         lock (_lock)
-            (_timeout, _answered) = (null, time.GetTimestamp());
+        {
+            _timeout = null;
+            _answered = time.GetTimestamp();
+        }
     }
 
     /// <summary>If it has answered another call meanwhile, it hangs only on some objects, and keeps its say on the rest.</summary>

@@ -33,7 +33,9 @@ internal sealed class ClaimMapper(JwtConfiguration configuration)
         )
             throw Refusal("email not verified");
 
-        var (username, groups, uid) = (_username.One(claims), _groups.Many(claims), _uid.IsSet ? _uid.One(claims) : "");
+        var username = _username.One(claims);
+        var groups = _groups.Many(claims);
+        var uid = _uid.IsSet ? _uid.One(claims) : "";
         var extra = _extra.Select(mapping => (mapping.Name, Values: mapping.Many(claims))).Where(e => e.Values.Count > 0).ToDictionary();
         if (Claim(claims, "jti") is { Kind: CelKind.String } id)
             extra["authentication.kubernetes.io/credential-id"] = [$"JTI={id.AsString}"];

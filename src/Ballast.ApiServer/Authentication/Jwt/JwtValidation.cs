@@ -46,7 +46,9 @@ internal static partial class JwtValidation
         }
         if (!issuer["url"].IsEmpty && issuer["discoveryURL"].Text.TrimEnd('/') == issuer["url"].Text.TrimEnd('/'))
             issuer["discoveryURL"].Invalid("discoveryURL must be different from URL");
-        var (audiences, policy, authority) = (issuer["audiences"], issuer["audienceMatchPolicy"], issuer["certificateAuthority"]);
+        var audiences = issuer["audiences"];
+        var policy = issuer["audienceMatchPolicy"];
+        var authority = issuer["certificateAuthority"];
         audiences.Required($"at least one {audiences.Path} is required");
         audiences.UniqueTexts();
         foreach (var audience in audiences.Items)
@@ -85,7 +87,9 @@ internal static partial class JwtValidation
 
     private static void CheckMappings(Field mappings)
     {
-        var (username, groups, uid) = (mappings["username"], mappings["groups"], mappings["uid"]);
+        var username = mappings["username"];
+        var groups = mappings["groups"];
+        var uid = mappings["uid"];
         foreach (var mapping in new[] { groups, uid }.Where(m => !m["claim"].IsEmpty || !m["expression"].IsEmpty).Prepend(username))
             CheckClaimOrExpression(mapping, isCondition: false);
         foreach (var mapping in new[] { username, groups })

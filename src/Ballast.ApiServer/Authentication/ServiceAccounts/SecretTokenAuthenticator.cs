@@ -68,7 +68,8 @@ internal sealed class SecretTokenAuthenticator(ServiceAccountOptions options, IR
 
     private async Task CheckAsync(ServiceAccountIdentity identity, string secretName, string token, CancellationToken cancel)
     {
-        var (ns, expected) = (identity.Namespace, identity.Account);
+        var ns = identity.Namespace;
+        var expected = identity.Account;
         var secret = await FindAsync(Secrets, ns, secretName, s => Holds(s, token), cancel);
         if (secret is null)
             throw StatusException.Unauthorized("Token has been invalidated");
@@ -97,7 +98,8 @@ internal sealed class SecretTokenAuthenticator(ServiceAccountOptions options, IR
         CancellationToken cancel
     )
     {
-        var (objects, key) = (Store(resource).Objects, $"{ns}/{name}");
+        var objects = Store(resource).Objects;
+        var key = $"{ns}/{name}";
         var found = (await objects.GetAsync(key, ReadConsistency.Any, cancel))?.ToDocument();
         if (found is null || !isExpected(found))
             found = (await objects.GetAsync(key, ReadConsistency.Linearizable, cancel))?.ToDocument();
@@ -115,7 +117,8 @@ internal sealed class SecretTokenAuthenticator(ServiceAccountOptions options, IR
 
     private async Task NoteUseAsync(JsonObject secret, CancellationToken cancel)
     {
-        var (today, noted) = (DateOf(time.GetUtcNow()), secret.Labels?.StringAt(LastUsed));
+        var today = DateOf(time.GetUtcNow());
+        var noted = secret.Labels?.StringAt(LastUsed);
         // Another server's clock may be ahead by some minutes.
         if (noted == today || noted == DateOf(time.GetUtcNow().AddDays(1)))
             return;

@@ -113,7 +113,9 @@ internal sealed class TokenRequestSubresource(
     {
         if (reference is null)
             return identity;
-        var (kind, name, uid) = (reference.StringAt("kind") ?? "", reference.StringAt("name") ?? "", reference.StringAt("uid") ?? "");
+        var kind = reference.StringAt("kind") ?? "";
+        var name = reference.StringAt("name") ?? "";
+        var uid = reference.StringAt("uid") ?? "";
         var version = GroupVersion.Parse(reference.StringAt("apiVersion") ?? "");
         switch (version.Group, kind)
         {

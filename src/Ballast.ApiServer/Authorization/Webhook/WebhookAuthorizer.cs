@@ -80,7 +80,9 @@ internal sealed class WebhookAuthorizer(string name, WebhookSettings settings, C
 
     private async Task<(AuthorizationDecision, string)> AskAsync(JsonObject spec, string question, CancellationToken cancel)
     {
-        var (started, result, version) = (context.Time.GetTimestamp(), "canceled", settings.SubjectAccessReviewVersion);
+        var started = context.Time.GetTimestamp();
+        var result = "canceled";
+        var version = settings.SubjectAccessReviewVersion;
         try
         {
             var status = await _webhook.ReviewAsync(

@@ -37,7 +37,8 @@ internal sealed class ConversionCache(IVersionConversion conversion, GroupVersio
 
     private List<Task<StoredObject>> BeginBatch(IReadOnlyList<StoredObject> objects, int start)
     {
-        var (results, claimed) = (new List<Task<StoredObject>>(), new List<Slot>());
+        var results = new List<Task<StoredObject>>();
+        var claimed = new List<Slot>();
         lock (_lock)
         {
             for (var (i, bytes) = (start, 0); i < objects.Count && bytes < BatchBytes; i++)

@@ -68,7 +68,8 @@ internal sealed class WebhookConversion(
             ["desiredAPIVersion"] = apiVersion,
             ["objects"] = new JsonArray([.. documents.Select(d => d.DeepClone())]),
         };
-        var (started, failureType) = (time.GetTimestamp(), "conversion_webhook_call_failure");
+        var started = time.GetTimestamp();
+        var failureType = "conversion_webhook_call_failure";
         try
         {
             var response = await _client.ReviewAsync(_reviewKind, request, connectWithin: null, cancel);

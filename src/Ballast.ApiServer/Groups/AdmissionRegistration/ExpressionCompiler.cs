@@ -115,7 +115,8 @@ internal sealed class ExpressionCompiler
 
     private static CelType NamespaceType()
     {
-        var (strings, map) = (CelType.List(CelType.String), CelType.Map(CelType.String, CelType.String));
+        var strings = CelType.List(CelType.String);
+        var map = CelType.Map(CelType.String, CelType.String);
         var metadata = Object(
             "NamespaceMetadata",
             ["name", "generateName", "namespace", "uid", "resourceVersion"],

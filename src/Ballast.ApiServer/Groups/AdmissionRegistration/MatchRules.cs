@@ -81,7 +81,8 @@ internal static class MatchRules
     private static void CheckResourceNames(Field resources)
     {
         resources.Required();
-        var (allOfResource, allOfSubresource) = (new HashSet<string>(), new HashSet<string>());
+        var allOfResource = new HashSet<string>();
+        var allOfSubresource = new HashSet<string>();
         foreach (var resource in resources.Items)
         {
             if (!resource.Required() || resource.Text.Split('/', 2) is not [var name, var subresource])

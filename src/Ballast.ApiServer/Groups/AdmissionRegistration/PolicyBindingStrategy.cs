@@ -24,7 +24,8 @@ internal class PolicyBindingStrategy : ResourceStrategy
     /// <summary>One object by name, or several by selector.</summary>
     private static void CheckParamRef(Field reference)
     {
-        var (name, selector) = (reference["name"], reference["selector"]);
+        var name = reference["name"];
+        var selector = reference["selector"];
         if (!name.IsEmpty)
         {
             name.PathSegment();

@@ -55,7 +55,8 @@ internal abstract class PolicyStrategy : ResourceStrategy
 
     private static void CheckParamKind(Field reference)
     {
-        var (version, kind) = (reference["apiVersion"], reference["kind"]);
+        var version = reference["apiVersion"];
+        var kind = reference["kind"];
         if (version.Required())
             CheckGroupVersion(version);
         if (kind.Required() && string.Join(',', NameRules.Dns1035Label(kind.Text.ToLowerInvariant())) is { Length: > 0 } problems)

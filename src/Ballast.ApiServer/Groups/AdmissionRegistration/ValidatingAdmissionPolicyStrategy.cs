@@ -10,7 +10,8 @@ internal sealed class ValidatingAdmissionPolicyStrategy : PolicyStrategy
 
     protected override void CheckAction(Field document, ExpressionCompiler compiler)
     {
-        var (validations, annotations) = (document["spec"]["validations"], document["spec"]["auditAnnotations"]);
+        var validations = document["spec"]["validations"];
+        var annotations = document["spec"]["auditAnnotations"];
         if (validations.IsEmpty && annotations.IsEmpty)
         {
             validations.Missing("validations or auditAnnotations must contain at least one item");
@@ -29,7 +30,8 @@ internal sealed class ValidatingAdmissionPolicyStrategy : PolicyStrategy
     private static void CheckValidation(Field validation, ExpressionCompiler compiler)
     {
         CheckExpression(validation["expression"], compiler.Validation);
-        var (message, expression) = (validation["message"], validation["messageExpression"]);
+        var message = validation["message"];
+        var expression = validation["messageExpression"];
         if (!expression.IsEmpty && string.IsNullOrWhiteSpace(expression.Text))
             expression.Invalid("must be non-empty if specified");
         AdmissionExpression.Check(expression, compiler.Message);
@@ -43,7 +45,8 @@ internal sealed class ValidatingAdmissionPolicyStrategy : PolicyStrategy
     /// <summary>It is written under the policy's name.</summary>
     private static void CheckAnnotation(Field annotation, string policy, ExpressionCompiler compiler)
     {
-        var (key, value) = (annotation["key"], annotation["valueExpression"]);
+        var key = annotation["key"];
+        var value = annotation["valueExpression"];
         (key with { Value = policy.Length > 0 ? $"{policy}/{key.Text}" : key.Text }).QualifiedName();
         if (string.IsNullOrWhiteSpace(value.Text))
             value.Missing("valueExpression is not specified");

@@ -71,7 +71,8 @@ internal sealed class CustomResourceDefinitionStrategy(TimeProvider time) : Reso
     protected override void Check(Field document)
     {
         var spec = document["spec"];
-        var (group, names) = (spec["group"], spec["names"]);
+        var group = spec["group"];
+        var names = spec["names"];
         CheckGroup(document, group);
         var name = document["metadata"]["name"];
         if (name.Text != $"{names["plural"].Text}.{group.Text}")

@@ -13,7 +13,8 @@ internal static class CustomResourceVersionChecks
 
     public static void Check(Field versions)
     {
-        var (seen, storage) = (new HashSet<string>(), 0);
+        var seen = new HashSet<string>();
+        var storage = 0;
         var unique = true;
         foreach (var version in versions.Items)
         {

@@ -71,7 +71,9 @@ internal static class SchemaKeywords
 
     private static void CheckListType(Field schema)
     {
-        var (listType, keys, items) = (schema["x-kubernetes-list-type"], schema["x-kubernetes-list-map-keys"], schema["items"]);
+        var listType = schema["x-kubernetes-list-type"];
+        var keys = schema["x-kubernetes-list-map-keys"];
+        var items = schema["items"];
         if (!listType.IsPresent)
         {
             if (!keys.IsEmpty)

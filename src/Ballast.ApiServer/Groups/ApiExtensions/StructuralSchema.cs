@@ -71,11 +71,9 @@ internal static class StructuralSchema
     private static void CheckType(Field schema, string typeMissing, bool isRoot)
     {
         var type = schema["type"];
-        var (embedded, intOrString, preserve) = (
-            Flag(schema, "embedded-resource"),
-            Flag(schema, "int-or-string"),
-            Flag(schema, "preserve-unknown-fields")
-        );
+        var embedded = Flag(schema, "embedded-resource");
+        var intOrString = Flag(schema, "int-or-string");
+        var preserve = Flag(schema, "preserve-unknown-fields");
         if (intOrString && embedded)
             schema["x-kubernetes-embedded-resource"].Invalid("must be false if x-kubernetes-int-or-string is true");
         if (intOrString && preserve)

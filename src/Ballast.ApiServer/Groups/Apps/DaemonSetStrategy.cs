@@ -69,7 +69,8 @@ internal sealed class DaemonSetStrategy : ResourceStrategy
         rolling["maxUnavailable"].NotMoreThanAll();
         rolling["maxSurge"].NumberOrPercent();
         rolling["maxSurge"].NotMoreThanAll();
-        var (noneDown, noneMore) = (DeploymentStrategy.IsZero(rolling["maxUnavailable"]), DeploymentStrategy.IsZero(rolling["maxSurge"]));
+        var noneDown = DeploymentStrategy.IsZero(rolling["maxUnavailable"]);
+        var noneMore = DeploymentStrategy.IsZero(rolling["maxSurge"]);
         if (noneDown && noneMore)
             rolling["maxUnavailable"].Missing("cannot be 0 when maxSurge is 0");
         if (!noneDown && !noneMore)

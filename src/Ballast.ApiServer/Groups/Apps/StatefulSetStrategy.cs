@@ -85,7 +85,8 @@ internal sealed class StatefulSetStrategy : ResourceStrategy
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         document.Ratcheted(old, Check);
-        var (now, before) = (Fixed(document["spec"].Object), Fixed(old.Object("spec")));
+        var now = Fixed(document["spec"].Object);
+        var before = Fixed(old.Object("spec"));
         if (!JsonNode.DeepEquals(now, before))
         {
             document["spec"]

@@ -51,7 +51,8 @@ internal sealed class HorizontalPodAutoscalerStrategy : ResourceStrategy
 
     private static void CheckSpec(Field spec)
     {
-        var (min, max) = (spec["minReplicas"], spec["maxReplicas"]);
+        var min = spec["minReplicas"];
+        var max = spec["maxReplicas"];
         min.NonNegative();
         if ((max.Number ?? 0) < 1)
             max.Add(FieldError.Invalid(max.Path, max.Number ?? 0, "must be greater than 0"));

@@ -118,7 +118,8 @@ internal static class MetricValidation
 
     private static void CheckResourceTarget(Field target)
     {
-        var (utilization, amount) = (target["averageUtilization"].IsPresent, target["averageValue"].IsPresent);
+        var utilization = target["averageUtilization"].IsPresent;
+        var amount = target["averageValue"].IsPresent;
         if (!utilization && !amount)
             target["averageUtilization"].Missing("must set either a target raw value or a target utilization");
         if (utilization && amount)

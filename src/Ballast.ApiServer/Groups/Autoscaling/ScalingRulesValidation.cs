@@ -36,7 +36,9 @@ internal static class ScalingRulesValidation
 
     private static void CheckPolicy(Field policy)
     {
-        var (type, value, period) = (policy["type"], policy["value"], policy["periodSeconds"]);
+        var type = policy["type"];
+        var value = policy["value"];
+        var period = policy["periodSeconds"];
         if (type.Text is not ("Pods" or "Percent"))
             type.Add(FieldError.NotSupported(type.Path, type.Text, "Percent", "Pods"));
         if ((value.Number ?? 0) <= 0)

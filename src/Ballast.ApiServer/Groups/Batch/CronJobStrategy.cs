@@ -48,7 +48,8 @@ internal sealed class CronJobStrategy : ResourceStrategy
         spec["failedJobsHistoryLimit"].NonNegative();
         JobSpecValidation.Check(spec["jobTemplate"]["spec"]);
         PodSpecValidation.CheckTemplate(spec["jobTemplate"]["spec"]["template"]);
-        var (selector, manual) = (spec["jobTemplate"]["spec"]["selector"], spec["jobTemplate"]["spec"]["manualSelector"]);
+        var selector = spec["jobTemplate"]["spec"]["selector"];
+        var manual = spec["jobTemplate"]["spec"]["manualSelector"];
         if (selector.IsPresent)
             selector.Invalid("`selector` will be auto-generated");
         if (manual.IsTrue)

@@ -44,7 +44,9 @@ internal static class JobSpecValidation
 
     private static void CheckIndexed(Field spec)
     {
-        var (completions, parallelism, failed) = (spec["completions"], spec["parallelism"], spec["maxFailedIndexes"]);
+        var completions = spec["completions"];
+        var parallelism = spec["parallelism"];
+        var failed = spec["maxFailedIndexes"];
         if (!completions.IsPresent)
             completions.Missing("when completion mode is Indexed");
         if (parallelism.Number > MaxIndexes)

@@ -14,7 +14,8 @@ internal sealed class JobStatusStrategy(IResourceStrategy main)
     protected override void Check(Field document)
     {
         base.Check(document);
-        var (job, status) = (document.Object!, document["status"]);
+        var job = document.Object!;
+        var status = document["status"];
         CheckConditions(job, status["conditions"]);
         CheckCompletionTime(job, status["completionTime"]);
         CheckIndexes(job, status["completedIndexes"], status["failedIndexes"]);
@@ -35,7 +36,8 @@ internal sealed class JobStatusStrategy(IResourceStrategy main)
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         base.CheckUpdate(document, old);
-        var (job, status) = (document.Object!, document["status"]);
+        var job = document.Object!;
+        var status = document["status"];
         foreach (var type in Outcomes.SelectMany(o => new[] { o.Final, o.Interim }).Where(type => Is(old, type) && !Is(job, type)))
             status["conditions"].InvalidAsAWhole($"cannot disable the terminal {type}=True condition");
         foreach (var counter in MayLoseIndexes(old) ? ["failed"] : (string[])["failed", "succeeded"])

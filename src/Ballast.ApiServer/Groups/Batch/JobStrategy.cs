@@ -97,7 +97,8 @@ internal sealed class JobStrategy : ResourceStrategy
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         Check(document);
-        var (spec, before) = (document["spec"], old.Object("spec"));
+        var spec = document["spec"];
+        var before = old.Object("spec");
         CheckCompletionsUnchanged(spec, before);
         foreach (
             var field in (ReadOnlySpan<string>)
@@ -132,7 +133,8 @@ internal sealed class JobStrategy : ResourceStrategy
     /// <summary>The pods of an indexed job get the job's name and their index as their host's name.</summary>
     private static void CheckHostnames(Field document)
     {
-        var (name, completions) = (document["metadata"]["name"], document["spec"]["completions"].Number);
+        var name = document["metadata"]["name"];
+        var completions = document["spec"]["completions"].Number;
         if (document["spec"]["completionMode"].Text != "Indexed" || completions is not > 0)
             return;
         var last = $"{name.Text}-{completions - 1}";

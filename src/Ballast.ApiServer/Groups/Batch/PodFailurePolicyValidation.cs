@@ -30,7 +30,8 @@ internal static class PodFailurePolicyValidation
         RequireOneOf(rule["action"], Actions);
         if (rule["action"].Text == "FailIndex" && !isPerIndex)
             rule["action"].Invalid("requires the backoffLimitPerIndex to be set");
-        var (byExitCode, byCondition) = (rule["onExitCodes"].IsPresent, !rule["onPodConditions"].IsEmpty);
+        var byExitCode = rule["onExitCodes"].IsPresent;
+        var byCondition = !rule["onPodConditions"].IsEmpty;
         if (byExitCode)
             CheckExitCodes(rule["onExitCodes"], containers);
         if (byCondition)
@@ -62,7 +63,9 @@ internal static class PodFailurePolicyValidation
                 FieldError.Invalid(values.Path, values.Value ?? new System.Text.Json.Nodes.JsonArray(), "at least one value is required")
             );
         values.MaxItems(MaxExitCodes);
-        var (seen, isOrdered, before) = (new HashSet<long>(), true, long.MinValue);
+        var seen = new HashSet<long>();
+        var isOrdered = true;
+        var before = long.MinValue;
         foreach (var value in values.Items)
         {
             var code = value.Number ?? 0;
@@ -70,7 +73,8 @@ internal static class PodFailurePolicyValidation
                 value.Invalid("must not be 0 for the In operator");
             if (!seen.Add(code))
                 value.Duplicate();
-            (isOrdered, before) = (isOrdered && before <= code, code);
+            isOrdered = isOrdered && before <= code;
+            before = code;
         }
         if (!isOrdered)
             values.Invalid("must be ordered");

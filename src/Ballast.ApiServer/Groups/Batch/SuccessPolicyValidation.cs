@@ -18,7 +18,8 @@ internal static class SuccessPolicyValidation
 
     private static void CheckRule(Field rule, long completions)
     {
-        var (count, indexes) = (rule["succeededCount"], rule["succeededIndexes"]);
+        var count = rule["succeededCount"];
+        var indexes = rule["succeededIndexes"];
         if (!count.IsPresent && !indexes.IsPresent)
             rule.Missing("at least one of succeededCount or succeededIndexes must be specified");
         long named = 0;

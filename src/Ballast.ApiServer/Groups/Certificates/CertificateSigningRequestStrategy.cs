@@ -148,7 +148,8 @@ internal static class CertificateConditions
         var types = new HashSet<string>();
         foreach (var condition in conditions.Items)
         {
-            var (type, status) = (condition["type"], condition["status"]);
+            var type = condition["type"];
+            var status = condition["status"];
             type.Required();
             if (status.Required() && type.Text is "Approved" or "Denied" or "Failed")
                 status.OneOf("True");

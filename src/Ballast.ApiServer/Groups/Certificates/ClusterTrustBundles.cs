@@ -31,7 +31,9 @@ internal static class ClusterTrustBundles
 
         protected override void Check(Field document)
         {
-            var (name, signer, bundle) = (document["metadata"]["name"], document["spec"]["signerName"], document["spec"]["trustBundle"]);
+            var name = document["metadata"]["name"];
+            var signer = document["spec"]["signerName"];
+            var bundle = document["spec"]["trustBundle"];
             if (!signer.IsEmpty)
                 SignerNames.Check(signer);
             var prefix = signer.IsEmpty ? "" : signer.Text.Replace('/', ':') + ":";

@@ -115,7 +115,8 @@ internal static class PodCertificateRequests
         {
             foreach (var time in (string[])["notBefore", "beginRefreshAt", "notAfter"])
                 status[time].Required();
-            var (chain, position) = (status["certificateChain"], 0);
+            var chain = status["certificateChain"];
+            var position = 0;
             if (
                 CertificateConditions.CertificateProblem(Encoding.ASCII.GetBytes(chain.Text), c =>
                     position++ == 0 ? LeafProblem(c, spec) ?? (isStable ? TimesProblem(c, status) : null) : null
@@ -128,7 +129,8 @@ internal static class PodCertificateRequests
         /// <summary>Kubelets go by these times, and never parse the certificate.</summary>
         private static string? TimesProblem(X509Certificate2 leaf, Field status)
         {
-            var (start, end) = (new DateTimeOffset(leaf.NotBefore.ToUniversalTime()), new DateTimeOffset(leaf.NotAfter.ToUniversalTime()));
+            var start = new DateTimeOffset(leaf.NotBefore.ToUniversalTime());
+            var end = new DateTimeOffset(leaf.NotAfter.ToUniversalTime());
             if (TimeOf("notBefore") != start || TimeOf("notAfter") != end)
                 return "status.notBefore and status.notAfter must be the times of the leaf certificate";
             return TimeOf("beginRefreshAt") is { } refresh && refresh >= start.AddMinutes(10) && refresh <= end.AddMinutes(-10)

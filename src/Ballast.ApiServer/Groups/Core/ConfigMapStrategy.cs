@@ -13,7 +13,8 @@ internal sealed class ConfigMapStrategy : ResourceStrategy
     protected override void Check(Field document)
     {
         var size = 0;
-        var (data, binary) = (document["data"], document["binaryData"]);
+        var data = document["data"];
+        var binary = document["binaryData"];
         foreach (var (key, value) in data.Entries)
         {
             CheckKey(key, value);

@@ -97,7 +97,8 @@ internal sealed class LimitRangeStrategy : ResourceStrategy
             ResourceRequirements.CheckContainerName(name, amount);
         foreach (var (name, ratio) in item["maxLimitRequestRatio"].Entries)
         {
-            var (min, max) = (AmountOf(item["min"][name]), AmountOf(item["max"][name]));
+            var min = AmountOf(item["min"][name]);
+            var max = AmountOf(item["max"][name]);
             if (min > 0 && AmountOf(ratio) > max / min)
                 ratio.Invalid(string.Create(CultureInfo.InvariantCulture, $"ratio {ratio.Value} is greater than max/min = {max / min:F6}"));
         }

@@ -17,7 +17,8 @@ internal sealed class PersistentVolumeClaimStatusStrategy(IResourceStrategy main
     protected override void Check(Field document)
     {
         var status = document["status"];
-        var (allocated, resizes) = (status["allocatedResources"], status["allocatedResourceStatuses"]);
+        var allocated = status["allocatedResources"];
+        var resizes = status["allocatedResourceStatuses"];
         foreach (var (_, quantity) in status["capacity"].Entries.Concat(allocated.Entries))
             quantity.NonNegativeQuantity();
         CheckNames(allocated);

@@ -45,9 +45,11 @@ internal sealed class PersistentVolumeClaimStrategy : ResourceStrategy
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         Check(document);
-        var (spec, before) = (document["spec"], old.Object("spec"));
+        var spec = document["spec"];
+        var before = old.Object("spec");
         var isBound = old.Text("status", "phase") == "Bound";
-        var (now, had) = (Fixed(spec.Object, isBound), Fixed(before, isBound));
+        var now = Fixed(spec.Object, isBound);
+        var had = Fixed(before, isBound);
         if (before.Text("volumeName").Length == 0)
             now.CarryOver("volumeName", had);
         var getsClassName = GetsClassName(document, old);

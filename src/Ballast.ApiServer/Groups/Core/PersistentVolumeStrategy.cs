@@ -51,7 +51,8 @@ internal sealed class PersistentVolumeStrategy : ResourceStrategy
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         Check(document);
-        var (spec, before) = (document["spec"], old.Object("spec"));
+        var spec = document["spec"];
+        var before = old.Object("spec");
         var source = PersistentVolumeValidation.Source(spec.Object);
         // A volume from before its driver could expand gets the Secret for that later.
         if (!before.Has("csi", "controllerExpandSecretRef"))
@@ -78,7 +79,8 @@ internal sealed class PersistentVolumeStatusStrategy(TimeProvider time) : Status
     public override void PrepareForUpdate(JsonObject document, JsonObject old)
     {
         base.PrepareForUpdate(document, old);
-        var (status, before) = (document.ObjectAt("status"), old.Object("status") ?? []);
+        var status = document.ObjectAt("status");
+        var before = old.Object("status") ?? [];
         if (!status.Has(Transition))
             status.CarryOver(Transition, before);
         if (status.Text("phase") != before.Text("phase") && status.Text(Transition) == before.Text(Transition))

@@ -85,7 +85,8 @@ internal sealed class ResourceQuotaStrategy : ResourceStrategy
 
     private static void CheckOperator(Field expression)
     {
-        var (comparison, values) = (expression["operator"], expression["values"]);
+        var comparison = expression["operator"];
+        var values = expression["values"];
         comparison.RequiredOneOf("DoesNotExist", "Exists", "In", "NotIn");
         if (comparison.Text != "Exists" && expression["scopeName"].Text is not ("PriorityClass" or "VolumeAttributesClass"))
             comparison.Invalid("must be 'Exists' unless the scope is PriorityClass or VolumeAttributesClass");

@@ -19,7 +19,8 @@ internal static class TlsKeyPair
     /// <summary>Null if nothing is known to be wrong. Both files are PEM.</summary>
     public static string? Problem(byte[] certificateFile, byte[] keyFile)
     {
-        var (certificates, keys) = (Blocks(certificateFile), Blocks(keyFile));
+        var certificates = Blocks(certificateFile);
+        var keys = Blocks(keyFile);
         if (certificates.Find(block => block.Label == CertificateLabel) is not { } certificate)
             return certificates is [{ IsKey: true }]
                 ? "tls: failed to find certificate PEM data in certificate input, but did find a private key; "

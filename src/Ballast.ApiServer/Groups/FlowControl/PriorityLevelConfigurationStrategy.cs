@@ -34,7 +34,9 @@ internal sealed class PriorityLevelConfigurationStrategy : ResourceStrategy
     protected override void Check(Field document)
     {
         var spec = document["spec"];
-        var (type, limited, exempt) = (spec["type"], spec["limited"], spec["exempt"]);
+        var type = spec["type"];
+        var limited = spec["limited"];
+        var exempt = spec["exempt"];
         if (document["metadata"]["name"].Text == "exempt" != (type.Text == "Exempt"))
             type.Add(FieldError.Invalid(type.Path, type.Text, "type must be 'Exempt' if and only if name is 'exempt'"));
         switch (type.Text)
@@ -71,7 +73,8 @@ internal sealed class PriorityLevelConfigurationStrategy : ResourceStrategy
         if (limited["borrowingLimitPercent"].Number < 0)
             limited["borrowingLimitPercent"].Invalid("if specified, must be a non-negative integer");
         var response = limited["limitResponse"];
-        var (type, queuing) = (response["type"], response["queuing"]);
+        var type = response["type"];
+        var queuing = response["queuing"];
         switch (type.Text)
         {
             case "Reject" when queuing.IsPresent:
@@ -93,7 +96,8 @@ internal sealed class PriorityLevelConfigurationStrategy : ResourceStrategy
 
     private static void CheckQueuing(Field queuing)
     {
-        var (queues, hand) = (queuing["queues"], queuing["handSize"]);
+        var queues = queuing["queues"];
+        var hand = queuing["handSize"];
         if (queuing["queueLengthLimit"].Number <= 0)
             queuing["queueLengthLimit"].Invalid("must be positive");
         if (queues.Number <= 0)

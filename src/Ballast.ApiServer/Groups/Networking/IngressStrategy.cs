@@ -62,7 +62,8 @@ internal sealed class IngressStrategy : ResourceStrategy
 
     private static void CheckPath(Field path)
     {
-        var (type, text) = (path["pathType"], path["path"]);
+        var type = path["pathType"];
+        var text = path["path"];
         if (!type.Required("pathType must be specified"))
             return;
         type.OneOf("Exact", "ImplementationSpecific", "Prefix");
@@ -100,7 +101,8 @@ internal sealed class IngressStrategy : ResourceStrategy
     {
         if (service["name"].Required())
             service["name"].DnsLabel();
-        var (name, number) = (service["port"]["name"], service["port"]["number"]);
+        var name = service["port"]["name"];
+        var number = service["port"]["number"];
         switch (!name.IsEmpty, number.Number is not (null or 0))
         {
             case (true, true):

@@ -53,7 +53,8 @@ internal sealed class NetworkPolicyStrategy : ResourceStrategy
 
     private static void CheckPort(Field port)
     {
-        var (number, end) = (port["port"], port["endPort"]);
+        var number = port["port"];
+        var end = port["endPort"];
         port["protocol"].OneOf("TCP", "UDP", "SCTP");
         if (!number.IsPresent)
         {

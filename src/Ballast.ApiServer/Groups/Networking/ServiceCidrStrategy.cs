@@ -9,7 +9,8 @@ internal sealed class ServiceCidrStrategy : ResourceStrategy
 {
     protected override void Check(Field document)
     {
-        var (cidrs, count) = (document["spec"]["cidrs"], document["spec"]["cidrs"].Items.Count());
+        var cidrs = document["spec"]["cidrs"];
+        var count = document["spec"]["cidrs"].Items.Count();
         if (!cidrs.Required("at least one CIDR required"))
             return;
         if (count > 2)
@@ -30,7 +31,8 @@ internal sealed class ServiceCidrStrategy : ResourceStrategy
     /// <summary>A second family may be added; existing CIDRs are immutable.</summary>
     protected override void CheckUpdate(Field document, JsonObject old)
     {
-        var (cidrs, before) = (document["spec"]["cidrs"], old.Strings("spec", "cidrs").ToList());
+        var cidrs = document["spec"]["cidrs"];
+        var before = old.Strings("spec", "cidrs").ToList();
         var now = cidrs.Items.ToList();
         if (now.Count != before.Count && (before.Count, now.Count) is not (1, 2))
         {

@@ -13,7 +13,8 @@ internal static class BindingConditions
     public static void Check(Field device)
     {
         CheckCounts(device);
-        var (awaited, failures) = (device["bindingConditions"], device["bindingFailureConditions"]);
+        var awaited = device["bindingConditions"];
+        var failures = device["bindingFailureConditions"];
         var seen = new HashSet<string>();
         foreach (var condition in awaited.Items.Concat(failures.Items))
         {

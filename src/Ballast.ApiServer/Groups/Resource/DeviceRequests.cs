@@ -71,7 +71,8 @@ internal static class DeviceRequests
     private static void CheckRequest(Field request)
     {
         request["name"].RequiredLabel();
-        var (exactly, alternatives) = (request["exactly"], request["firstAvailable"]);
+        var exactly = request["exactly"];
+        var alternatives = request["firstAvailable"];
         switch (exactly.IsPresent, !alternatives.IsEmpty)
         {
             case (false, false):
@@ -104,7 +105,8 @@ internal static class DeviceRequests
         if (device["deviceClassName"].Required())
             device["deviceClassName"].DnsSubdomain();
         DeviceSelectors.Check(device["selectors"]);
-        var (mode, count) = (device["allocationMode"], device["count"]);
+        var mode = device["allocationMode"];
+        var count = device["count"];
         if (mode.Text is not ("All" or "ExactCount"))
             mode.Add(FieldError.NotSupported(mode.Path, mode.Text, "All", "ExactCount"));
         else if (mode.Text == "All" && count.Number is not (null or 0))

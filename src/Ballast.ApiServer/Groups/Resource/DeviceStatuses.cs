@@ -19,10 +19,12 @@ internal static class DeviceStatuses
 
     public static void Check(Field status)
     {
-        var (allocated, seen) = (Allocated(status.Object).ToHashSet(), new HashSet<(string, string, string, string)>());
+        var allocated = Allocated(status.Object).ToHashSet();
+        var seen = new HashSet<(string, string, string, string)>();
         foreach (var device in status["devices"].Items)
         {
-            var (id, name) = (IdOf(device.Object), device["device"].At(device.Path));
+            var id = IdOf(device.Object);
+            var name = device["device"].At(device.Path);
             if (!allocated.Contains(id))
                 name.Invalid("must be an allocated device in the claim");
             if (!seen.Add(id))

@@ -46,7 +46,8 @@ internal static class DeviceTaintRules
         public override void PrepareForUpdate(JsonObject document, JsonObject old)
         {
             base.PrepareForUpdate(document, old);
-            var (taint, before) = (document.ObjectAt("spec").ObjectAt("taint"), old.Object("spec", "taint"));
+            var taint = document.ObjectAt("spec").ObjectAt("taint");
+            var before = old.Object("spec", "taint");
             if (taint.Text("effect") != before.Text("effect") && taint.Text("timeAdded") == before.Text("timeAdded"))
                 taint["timeAdded"] = Now;
         }

@@ -17,7 +17,8 @@ internal static class DeviceTaints
     public static void CheckToleration(Field toleration)
     {
         toleration["key"].QualifiedName();
-        var (op, value) = (toleration["operator"], toleration["value"]);
+        var op = toleration["operator"];
+        var value = toleration["value"];
         switch (op.Text)
         {
             case "Exists":

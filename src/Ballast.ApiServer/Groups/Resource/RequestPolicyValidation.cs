@@ -12,7 +12,9 @@ internal static class RequestPolicyValidation
     public static void Check(Field capacity)
     {
         var policy = capacity["requestPolicy"];
-        var (values, range, standard) = (policy["validValues"], policy["validRange"], policy["default"]);
+        var values = policy["validValues"];
+        var range = policy["validRange"];
+        var standard = policy["default"];
         if (!values.IsEmpty && range.IsPresent)
         {
             policy.Forbidden("exactly one policy can be specified, cannot specify \"validValues\" and \"validRange\" at the same time");

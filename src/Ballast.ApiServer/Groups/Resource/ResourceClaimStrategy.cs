@@ -38,7 +38,8 @@ internal sealed class ResourceClaimStatusStrategy(ResourceClaimStrategy main) : 
     protected override void CheckUpdate(Field document, JsonObject old)
     {
         base.CheckUpdate(document, old);
-        var (status, before) = (document["status"], old.Object("status"));
+        var status = document["status"];
+        var before = old.Object("status");
         CheckConsumers(status, before, document.Object!.IsBeingDeleted);
         var allocation = status["allocation"];
         if (allocation.IsPresent && before.Has("allocation"))

@@ -55,7 +55,8 @@ internal sealed class StorageClassStrategy : ResourceStrategy
             var keys = new HashSet<string>();
             foreach (var expression in term["matchLabelExpressions"].Items)
             {
-                var (key, values) = (expression["key"], expression["values"]);
+                var key = expression["key"];
+                var values = expression["values"];
                 foreach (var problem in NameRules.QualifiedName(key.Text))
                     key.Add(FieldError.Invalid(key.Path, key.Text, problem));
                 values.Required();

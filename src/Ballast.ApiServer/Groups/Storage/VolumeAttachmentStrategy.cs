@@ -28,7 +28,8 @@ internal sealed class VolumeAttachmentStrategy : ResourceStrategy
     private static void CheckSource(Field source)
     {
         const string ExactlyOne = "must specify exactly one of inlineVolumeSpec and persistentVolumeName";
-        var (name, inline) = (source["persistentVolumeName"], source["inlineVolumeSpec"]);
+        var name = source["persistentVolumeName"];
+        var inline = source["inlineVolumeSpec"];
         switch (name.IsPresent, inline.IsPresent)
         {
             case (false, false):
@@ -59,7 +60,8 @@ internal sealed class VolumeAttachmentStatusStrategy(VolumeAttachmentStrategy ma
 
     protected override void Check(Field document)
     {
-        var (status, metadata) = (document["status"], document["status"]["attachmentMetadata"]);
+        var status = document["status"];
+        var metadata = document["status"]["attachmentMetadata"];
         if (metadata.Entries.Sum(e => e.Key.Length + e.Field.Text.Length) > MaxMetadataBytes)
             metadata.Add(FieldError.TooLong(metadata.Path, MaxMetadataBytes));
         foreach (var error in (ReadOnlySpan<Field>)[status["attachError"], status["detachError"]])

@@ -45,7 +45,8 @@ internal static class StorageVersionMigrations
         protected override void Check(Field document)
         {
             base.Check(document);
-            var (migration, version) = (document.Object!, document["status"]["resourceVersion"]);
+            var migration = document.Object!;
+            var version = document["status"]["resourceVersion"];
             if (version.Text.StartsWith('0') || !version.Text.All(char.IsAsciiDigit))
                 version.Invalid("resource version is not well formed");
             if (migration.Condition("Succeeded").Text("status") == "True" && migration.Condition("Failed").Text("status") == "True")

@@ -39,7 +39,8 @@ internal static class StorageVersions
     {
         protected override void CheckUpdate(Field document, JsonObject old)
         {
-            var (reports, common) = (document["status"]["storageVersions"], document["status"]["commonEncodingVersion"]);
+            var reports = document["status"]["storageVersions"];
+            var common = document["status"]["commonEncodingVersion"];
             reports.UniqueItems("apiServerID");
             foreach (var report in reports.Items)
             {

@@ -18,7 +18,8 @@ internal sealed class ForwardConnections(IPAddress own)
     /// <exception cref="StatusException">BadRequest: the destination is not allowed.</exception>
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
-        var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
+        var host = context.DnsEndPoint.Host;
+        var port = context.DnsEndPoint.Port;
         var addresses = await Dialer.ResolveAsync(host, cancel);
         if (!addresses.All(IsAllowed))
             throw StatusException.BadRequest("address not allowed");

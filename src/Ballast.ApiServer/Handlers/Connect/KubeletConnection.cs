@@ -36,9 +36,11 @@ public sealed class KubeletConnection : IDisposable
         Func<X509Certificate2Collection>? authorities
     )
     {
-        (_catalog, _addressTypes) = (catalog, addressTypes);
+        _catalog = catalog;
+        _addressTypes = addressTypes;
         var trust = authorities is null ? ServerTrust.Any : ServerTrust.Current(() => ServerTrust.Of(authorities()));
-        (_http, Unverified) = (Open(trust), Open(ServerTrust.Any));
+        _http = Open(trust);
+        Unverified = Open(ServerTrust.Any);
 
         HttpMessageInvoker Open(ServerTrust trusted) =>
             new(

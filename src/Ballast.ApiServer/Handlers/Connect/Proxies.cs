@@ -18,7 +18,8 @@ internal abstract class ProxySubresource(string resource, HttpMessageInvoker htt
 
     public async Task ConnectAsync(HttpContext context, ResourceRequest request, JsonObject options, CancellationToken cancel)
     {
-        var (asked, path) = (context.Request, ProxyTarget.PathIn(options));
+        var asked = context.Request;
+        var path = ProxyTarget.PathIn(options);
         var target = await LocateAsync(request, path, asked.QueryString, cancel);
         var root = RootOf(request);
         // Relative links need the slash at the end.

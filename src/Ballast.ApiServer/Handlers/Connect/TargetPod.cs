@@ -27,7 +27,8 @@ internal sealed class TargetPod(JsonObject pod)
     /// <exception cref="StatusException">BadRequest: there is no such container, or the choice is ambiguous.</exception>
     public string Container(string asked)
     {
-        var (main, init) = (Names("containers"), Names("initContainers"));
+        var main = Names("containers");
+        var init = Names("initContainers");
         if (asked.Length > 0)
             return main.Concat(init).Concat(Names("ephemeralContainers")).Contains(asked)
                 ? asked

@@ -8,7 +8,9 @@ internal static class HumanDuration
     public static string Format(TimeSpan duration)
     {
         var seconds = (long)duration.TotalSeconds;
-        var (minutes, hours, days) = (seconds / 60, seconds / 3600, seconds / 86400);
+        var minutes = seconds / 60;
+        var hours = seconds / 3600;
+        var days = seconds / 86400;
         return seconds switch
         {
             < -1 => "<invalid>", // clocks may be off by up to two seconds

@@ -57,7 +57,9 @@ internal readonly record struct Field(JsonNode? Value, FieldPath Path, FieldErro
     {
         get
         {
-            var (list, path, errors) = (Value as JsonArray, Path, Errors);
+            var list = Value as JsonArray;
+            var path = Path;
+            var errors = Errors;
             return list is null ? [] : list.Select((item, i) => new Field(item, path.Index(i), errors));
         }
     }
@@ -67,7 +69,9 @@ internal readonly record struct Field(JsonNode? Value, FieldPath Path, FieldErro
     {
         get
         {
-            var (map, path, errors) = (Value as JsonObject, Path, Errors);
+            var map = Value as JsonObject;
+            var path = Path;
+            var errors = Errors;
             return map is null ? [] : map.Select(e => (e.Key, new Field(e.Value, path.Key(e.Key), errors)));
         }
     }

@@ -129,10 +129,8 @@ internal static partial class FieldFormats
     public static string CanonicalCidr(string cidr)
     {
         var slash = cidr.IndexOf('/', StringComparison.Ordinal);
-        var (bytes, bits) = (
-            IPAddress.Parse(cidr[..slash]).GetAddressBytes(),
-            int.Parse(cidr[(slash + 1)..], CultureInfo.InvariantCulture)
-        );
+        var bytes = IPAddress.Parse(cidr[..slash]).GetAddressBytes();
+        var bits = int.Parse(cidr[(slash + 1)..], CultureInfo.InvariantCulture);
         for (var i = 0; i < bytes.Length; i++)
             bytes[i] &= (byte)(0xFF00 >> Math.Clamp(bits - (i * 8), 0, 8));
         return $"{new IPAddress(bytes)}/{bits}";
@@ -141,7 +139,8 @@ internal static partial class FieldFormats
     /// <summary>Is all of <paramref name="inner"/> in <paramref name="outer"/>, and less than it? Both <see cref="IsCidr"/>.</summary>
     public static bool IsStrictlyWithin(string inner, string outer)
     {
-        var (small, large) = (IPNetwork.Parse(CanonicalCidr(inner)), IPNetwork.Parse(CanonicalCidr(outer)));
+        var small = IPNetwork.Parse(CanonicalCidr(inner));
+        var large = IPNetwork.Parse(CanonicalCidr(outer));
         return large.Contains(small.BaseAddress) && large.PrefixLength < small.PrefixLength;
     }
 

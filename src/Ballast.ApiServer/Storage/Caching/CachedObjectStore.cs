@@ -89,7 +89,8 @@ internal sealed class CachedObjectStore(
             );
         }
         var matching = new List<StoredObject>();
-        var (next, read) = ((string?)null, 0);
+        var next = (string?)null;
+        var read = 0;
         foreach (var found in range.Each())
         {
             cancel.ThrowIfCancellationRequested();

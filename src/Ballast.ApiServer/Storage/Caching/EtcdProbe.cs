@@ -60,7 +60,10 @@ internal sealed class EtcdProbe(Func<CancellationToken, Task> read, TimeProvider
         {
             await read(timeout.Token);
             lock (_lock)
-                (_unansweredSince, _answeredAt) = (null, time.GetTimestamp());
+            {
+                _unansweredSince = null;
+                _answeredAt = time.GetTimestamp();
+            }
             return null;
         }
         catch (EtcdException e)

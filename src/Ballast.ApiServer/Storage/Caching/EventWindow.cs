@@ -67,7 +67,8 @@ internal sealed class EventWindow(TimeProvider time)
             else
                 high = middle;
         }
-        var (changes, hash) = (new List<Change>(node is null ? _count - low : 0), HashOf(node));
+        var changes = new List<Change>(node is null ? _count - low : 0);
+        var hash = HashOf(node);
         for (var i = low; i < _count; i++)
         {
             var entry = At(i);

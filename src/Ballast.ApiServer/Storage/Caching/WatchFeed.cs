@@ -140,7 +140,8 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
     /// </summary>
     private async Task CancelWhenStalledAsync(CancellationTokenSource stalled)
     {
-        var (before, ahead) = (0L, false);
+        var before = 0L;
+        var ahead = false;
         try
         {
             while (true)

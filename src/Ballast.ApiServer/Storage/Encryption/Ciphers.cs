@@ -123,7 +123,9 @@ internal sealed class SecretboxCipher(byte[] key) : ICipher
     // The first 32 bytes of the key stream are the key of the tag.
     private (XSalsa20Engine Stream, Poly1305 Mac) Start(ReadOnlySpan<byte> nonce)
     {
-        var (stream, mac, macKey) = (new XSalsa20Engine(), new Poly1305(), new byte[32]);
+        var stream = new XSalsa20Engine();
+        var mac = new Poly1305();
+        var macKey = new byte[32];
         stream.Init(forEncryption: true, new ParametersWithIV(new KeyParameter(key), nonce));
         stream.ProcessBytes(macKey, macKey);
         mac.Init(new KeyParameter(macKey));

@@ -24,7 +24,8 @@ internal sealed class EncryptionAtRest : IDisposable
     /// <exception cref="UsageException">The file cannot be used.</exception>
     public EncryptionAtRest(string path, bool reloads, ComponentContext context)
     {
-        (_reloads, _time) = (reloads, context.Time);
+        _reloads = reloads;
+        _time = context.Time;
         if (path.Length > 0)
             _file = new(new("encryption-provider-config", path), "encryption", Read, context) { Probe = ProbeAsync };
     }

@@ -25,7 +25,9 @@ internal sealed class KmsConnection : IDisposable
 
     public KmsConnection(EncryptionConfiguration.Plugin plugin, TimeProvider time)
     {
-        (_plugin, _time, _metrics) = (plugin, time, new(plugin.Name, time));
+        _plugin = plugin;
+        _time = time;
+        _metrics = new(plugin.Name, time);
         _channel = GrpcChannel.ForAddress(
             "http://localhost",
             new()

@@ -37,7 +37,10 @@ internal sealed class ChangeLogKeeper(BackupStore store, ChangeLogSettings setti
     public string? WhySnapshot(IReadOnlyList<StoredBackup> backups)
     {
         if (backups != _backups)
-            (_backups, _isOutdated) = (backups, true);
+        {
+            _backups = backups;
+            _isOutdated = true;
+        }
         return Discontinuity;
     }
 
@@ -82,7 +85,8 @@ internal sealed class ChangeLogKeeper(BackupStore store, ChangeLogSettings setti
         _survey = new(run, retention.Expired);
         ChangeLogMetrics.Show(log.StatusWith(backups), backups);
         var lastProven = backups.LastOrDefault(stored => stored.Proven)?.Backup.Revision ?? 0;
-        var (removable, index) = (retention.Removable(lastProven).ToList(), new SegmentIndex(store.Target, run.Segments[0].Cluster));
+        var removable = retention.Removable(lastProven).ToList();
+        var index = new SegmentIndex(store.Target, run.Segments[0].Cluster);
         try
         {
             await index.DeleteAsync(cancel);

@@ -22,7 +22,9 @@ internal sealed class ChangeLogRetention(ChangeLog log, ChangeLogSettings settin
     {
         get
         {
-            var (bytes, recorded, next) = (0L, TimeSpan.Zero, now);
+            var bytes = 0L;
+            var recorded = TimeSpan.Zero;
+            var next = now;
             foreach (var segment in Needed.Reverse())
             {
                 bytes += segment.Bytes;
@@ -39,7 +41,8 @@ internal sealed class ChangeLogRetention(ChangeLog log, ChangeLogSettings settin
     /// <param name="lastProven">Its revision; 0 if there is none.</param>
     public IEnumerable<Segment> Removable(long lastProven)
     {
-        var (needed, until) = (Needed.ToHashSet(), Math.Min(Expired, lastProven - 1));
+        var needed = Needed.ToHashSet();
+        var until = Math.Min(Expired, lastProven - 1);
         return log.Segments.Where(segment => segment.Last <= until || (!needed.Contains(segment) && now - segment.Until > ReadersDone));
     }
 

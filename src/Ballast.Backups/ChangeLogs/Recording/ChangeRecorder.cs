@@ -128,7 +128,8 @@ internal sealed class ChangeRecorder(
         var author = (Revision: 0L, User: "");
         foreach (var change in batch.Events)
         {
-            var (stored, previous) = (change.KeyValue, change.Previous);
+            var stored = change.KeyValue;
+            var previous = change.Previous;
             if (stored.Key == _keys.Author)
                 author = (stored.ModRevision, Encoding.UTF8.GetString(stored.Value.Span));
             else if (_keys.Of(stored.Key) is { } key && !LoggedKeys.IsHeartbeat(key, change))

@@ -64,7 +64,9 @@ internal sealed class SegmentWriter(IBackupTarget spool, string cluster, BackupK
             await WriteAsync(open, Blocks[_openAt..], cancel);
             _unmerged.Add(open);
         }
-        (Written, _open, _openAt) = (open.Last, null, Blocks.Length);
+        Written = open.Last;
+        _open = null;
+        _openAt = Blocks.Length;
         return true;
     }
 

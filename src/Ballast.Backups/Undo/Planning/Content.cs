@@ -48,7 +48,8 @@ internal static class Content
     /// <summary>The past's content, with what the present object has been given and cannot give back.</summary>
     public static JsonObject ToRevert(ApiObject past, ApiObject live)
     {
-        var (content, now) = (Of(past), Of(live));
+        var content = Of(past);
+        var now = Of(live);
         // People protect things just after an accident.
         if (live.IsProtected)
             KeepLabels(content, now, label => label == ProtectedLabel.Name);

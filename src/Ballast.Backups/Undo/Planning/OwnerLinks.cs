@@ -26,7 +26,8 @@ internal static class OwnerLinks
     /// <returns>Empty if nothing is to change.</returns>
     public static JsonObject Patch(ApiObject past, ApiObject present, List<JsonObject> added, List<string> disowned)
     {
-        var (patch, kept) = (new JsonObject(), Kept(present, disowned).ToList());
+        var patch = new JsonObject();
+        var kept = Kept(present, disowned).ToList();
         if (added.Count > 0 || kept.Count < present.Owners.Count())
             patch.Metadata["ownerReferences"] = new JsonArray([.. kept.Concat(added).Select(owner => owner.DeepClone())]);
         if (IsManagedByUndo(present))

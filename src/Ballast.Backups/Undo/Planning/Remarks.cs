@@ -9,7 +9,8 @@ internal static class Remarks
     /// <returns>Null if nothing does.</returns>
     public static string? On(ApiObject past, ApiObject present, ClusterState live)
     {
-        var (then, now) = (past.Document["spec"] as JsonObject ?? [], present.Document["spec"] as JsonObject ?? []);
+        var then = past.Document["spec"] as JsonObject ?? [];
+        var now = present.Document["spec"] as JsonObject ?? [];
         return past.Kind switch
         {
             Kinds.Claim when Differs("resources") => $"it keeps its size of {now["resources"]?["requests"]?["storage"]}",
@@ -63,7 +64,8 @@ internal static class Remarks
     /// <param name="isLeaving">Whether the plan takes this owner away.</param>
     public static IEnumerable<string> OnMetadata(ApiObject past, ApiObject present, ClusterState live, Func<JsonObject, bool> isLeaving)
     {
-        var (then, now) = (past.Document.Finalizers, present.Document.Finalizers);
+        var then = past.Document.Finalizers;
+        var now = present.Document.Finalizers;
         var gained = present.Owners.ExceptBy(past.Owners.Select(owner => live.IdOf(owner, past)), owner => live.IdOf(owner, present));
         return
         [

@@ -11,7 +11,8 @@ internal static class StatefulSets
     /// <summary>The object if it is one, and those that it owns at any depth: an operator scales them by its custom resource.</summary>
     public static IEnumerable<ApiObject> Below(ApiObject item, ClusterState state)
     {
-        var (seen, next) = (new HashSet<ObjectId> { item.Id }, new Queue<ApiObject>([item]));
+        var seen = new HashSet<ObjectId> { item.Id };
+        var next = new Queue<ApiObject>([item]);
         while (next.TryDequeue(out var owner))
         {
             if (owner.Kind == Kinds.StatefulSet)

@@ -203,7 +203,8 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
     {
         var kept = KeptField.Of(item, present, Past, Live, isClaimPruned);
         item = kept?.Onto(item, present) ?? item;
-        var (wanted, remark) = (Content.ToRevert(item, present), Remarks.On(item, present, Live));
+        var wanted = Content.ToRevert(item, present);
+        var remark = Remarks.On(item, present, Live);
         // A volume does not stay with a claim that is going.
         if (kept is not null)
             remark = remark is null || item.Kind == Kinds.Volume ? kept.Note : $"{kept.Note}; {remark}";
@@ -216,7 +217,8 @@ internal sealed record UndoPlanner(ClusterState Past, ClusterState Live, UndoOpt
         if (IsJoinToken(item))
             return Skip(item, "a changed join token stays as it is; ballast token create makes another");
 
-        var (refusal, creation) = (Refusals.GetValueOrDefault(item.Id), CreationOf(item));
+        var refusal = Refusals.GetValueOrDefault(item.Id);
+        var creation = CreationOf(item);
         var mayReplace = refusal?.IsReplaceable == true && MayReplace(item, present);
         var action =
             refusal is null ? UndoAction.Revert

@@ -16,7 +16,9 @@ internal sealed class UndoScope
     /// <exception cref="ClusterException">A name matches nothing that can be undone.</exception>
     public UndoScope(ClusterState past, ClusterState live, VolumeData volumes, ObjectSelection selection)
     {
-        (_past, _live, _volumes) = (past, live, volumes);
+        _past = past;
+        _live = live;
+        _volumes = volumes;
         _unreadable = past.Unreadable.Concat(live.Unreadable).DistinctBy(kind => kind.Key).ToDictionary();
         foreach (var name in selection.Names.DefaultIfEmpty())
             Select(name, selection);
@@ -42,7 +44,8 @@ internal sealed class UndoScope
 
     private void Select(ObjectName? name, ObjectSelection selection)
     {
-        var (old, present) = (_past.Select(name, selection), _live.Select(name, selection));
+        var old = _past.Select(name, selection);
+        var present = _live.Select(name, selection);
         var unreadable = UnreadableIn(name, [.. old, .. present]).ToList();
         if (old.Count + present.Count + unreadable.Count == 0)
             throw new ClusterException($"{name?.ToString() ?? "the selection"} matches no object, neither then nor now")

@@ -26,7 +26,9 @@ internal sealed class LaterChanges(BackupStore store, PointInTime point, TimePro
         CancellationToken cancel
     )
     {
-        var (last, seen, reached) = (new Dictionary<string, ApiObject>(), new HashSet<string>(), point.Revision);
+        var last = new Dictionary<string, ApiObject>();
+        var seen = new HashSet<string>();
+        var reached = point.Revision;
         var poll = new Poll(TimeSpan.FromSeconds(1), ChangeLog.Lag, time);
         do
         {
@@ -35,7 +37,8 @@ internal sealed class LaterChanges(BackupStore store, PointInTime point, TimePro
                 var change in After(log, reached, cancel).Where(c => c.IsDelete && c.Key.StartsWith(Volumes, StringComparison.Ordinal))
             )
             {
-                var (name, value) = (change.Key[Volumes.Length..], change.Values().Previous);
+                var name = change.Key[Volumes.Length..];
+                var value = change.Values().Previous;
                 seen.Add(name);
                 // An earlier deletion of that name says nothing of this one.
                 last.Remove(name);

@@ -11,7 +11,9 @@ internal sealed class StateReader(IReadOnlyList<ApiResource> resources, ObjectSe
     /// <param name="revision">Exactly as it was then. A scratch API server writes too: its CAs, its address and its roles.</param>
     public async Task<ClusterState> ReadAsync(ApiClient api, long? revision, CancellationToken cancel)
     {
-        var (objects, unreadable, namespaces) = (new List<ApiObject>(), new Dictionary<string, string>(), Namespaces());
+        var objects = new List<ApiObject>();
+        var unreadable = new Dictionary<string, string>();
+        var namespaces = Namespaces();
         // Nodes are never restored, but own what is.
         var wanted = resources.Where(resource => resource.IsRestorable || resource.Kind == "Node");
         foreach (var resource in wanted.OrderBy(resource => resource.Kind != Kinds.Definition))

@@ -27,7 +27,8 @@ internal sealed class UndoRun(
 
     public async Task RunAsync(CancellationToken cancel)
     {
-        var (restoring, pruning) = (plan.Where(s => s.Restores), plan.Where(s => s is { Action: UndoAction.Delete, Cause: null }));
+        var restoring = plan.Where(s => s.Restores);
+        var pruning = plan.Where(s => s is { Action: UndoAction.Delete, Cause: null });
         await _rounds.RunAsync("Keep the volumes", restoring.Where(MustHold), HoldAsync, cancel);
         await _rounds.RunAsync("Keep the dependents", restoring.Where(step => step.Spared.Count > 0), SpareAsync, cancel);
         await _rounds.RunAsync("Delete later webhooks and policies", pruning.Where(s => Kinds.IsPolicy(s.Item.Kind)), PruneAsync, cancel);
@@ -215,7 +216,8 @@ internal sealed class UndoRun(
     {
         if (await step.Item.FindAsync(api, cancel) is not { } found)
             return Kinds.IsRevision(step.Item.Kind) ? Done() : throw new ClusterException("something has deleted it again");
-        var (added, gone) = (new List<JsonObject>(), new List<string>());
+        var added = new List<JsonObject>();
+        var gone = new List<string>();
         foreach (var reference in OwnerLinks.Missing(step.Item, found, live, step.Disowned).Select(owner => owner.DeepClone().AsObject()))
         {
             reference["uid"] = await UidOfAsync(live.IdOf(reference, step.Item), cancel);

@@ -25,12 +25,19 @@ internal sealed class AddressElection
 
     public AddressElection(VirtualAddress vip, Candidacy candidacy, LinkView view, ILogger log, CancellationToken stop)
     {
-        (_vip, _candidacy, _view, _log, _stop) = (vip, candidacy, view, log, stop);
+        _vip = vip;
+        _candidacy = candidacy;
+        _view = view;
+        _log = log;
+        _stop = stop;
         Claims = new(view);
         Standby = new(vip.Address, candidacy, Claims, view);
         // What the last process has left is held in the earliest term, so any other holder wins.
         if (candidacy.Grace is not null && view.Link.Has(vip.Address))
-            (Tenure, _keptAt) = (new(term: 0, Claims, view), ElectionClock.Never);
+        {
+            Tenure = new(term: 0, Claims, view);
+            _keptAt = ElectionClock.Never;
+        }
         else
             _removal = view.Link.RemoveAsync(vip, resets: false);
     }
@@ -121,7 +128,8 @@ internal sealed class AddressElection
             Keep("it holds it");
             return;
         }
-        (Tenure, _yieldsToTell) = (null, 4);
+        Tenure = null;
+        _yieldsToTell = 4;
         Claims.Restart();
         Remove(reason);
     }

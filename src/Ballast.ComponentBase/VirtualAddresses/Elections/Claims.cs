@@ -69,10 +69,14 @@ internal sealed class Claims(LinkView view)
             return;
         _entries.Remove(known!);
         _entries.Add(new(heard, heartbeat.IsRelayed, _clock.Now));
-        (LatestTerm, LastHolder) = (Math.Max(LatestTerm, heard.Term), heard.Holder);
+        LatestTerm = Math.Max(LatestTerm, heard.Term);
+        LastHolder = heard.Holder;
         _broadcast = heartbeat.IsRelayed ? _broadcast : heard;
         if (!heartbeat.IsRelayed || !IsOutvoted(heard))
-            (HeardAt, IsOnlyRelayed) = (_clock.Now, heartbeat.IsRelayed);
+        {
+            HeardAt = _clock.Now;
+            IsOnlyRelayed = heartbeat.IsRelayed;
+        }
     }
 
     public void Note(Announcement announcement)
@@ -80,9 +84,13 @@ internal sealed class Claims(LinkView view)
         Unheard.Note(announcement);
         var goesOn = _announced.Last is not null && _clock.Since(_announced.At) < ElectionClock.Silence;
         _announced = (announcement, goesOn && !view.Peers.Hears(announcement.Sender) ? 2 : 1, _clock.Now);
-        (HeardAt, LastHolder) = (_clock.Now, announcement.Sender);
+        HeardAt = _clock.Now;
+        LastHolder = announcement.Sender;
         if (!announcement.IsQuiet)
-            (DivertedAt, Diversion) = (_clock.Now, announcement);
+        {
+            DivertedAt = _clock.Now;
+            Diversion = announcement;
+        }
     }
 
     public void Note(NeighbourReply reply) => NoteKernelOf(LastHolder ??= reply.Sender);

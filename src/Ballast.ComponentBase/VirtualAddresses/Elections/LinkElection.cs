@@ -18,8 +18,10 @@ internal sealed class LinkElection
 
     public LinkElection(ILink link, TimeProvider time, ILogger log, TimeSpan? gracePeriod = null)
     {
-        (_view, _log) = (new(link, _elections.ContainsKey, gracePeriod ?? VipGracePeriod.Default, time), log);
-        (_heartbeats, _announcer) = (new(Elections, _view), new(Elections, _view));
+        _view = new(link, _elections.ContainsKey, gracePeriod ?? VipGracePeriod.Default, time);
+        _log = log;
+        _heartbeats = new(Elections, _view);
+        _announcer = new(Elections, _view);
         _questions =
         [
             new(ProbeHolder, every: 300),

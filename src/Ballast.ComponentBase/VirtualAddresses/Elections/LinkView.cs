@@ -8,7 +8,8 @@ internal sealed class LinkView
     public LinkView(ILink link, Func<IPAddress, bool> isVirtual, TimeSpan gracePeriod, TimeProvider time)
     {
         ExtraGrace = (int)(gracePeriod - VipGracePeriod.Default).TotalMilliseconds;
-        (Link, Clock) = (link, new(time));
+        Link = link;
+        Clock = new(time);
         Peers = new(link.Hardware, Clock);
         Witnesses = new(link, Peers, isVirtual, Clock);
         Reachability = new(link, Peers, Witnesses, ExtraGrace, Clock);

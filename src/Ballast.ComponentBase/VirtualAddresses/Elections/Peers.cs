@@ -57,7 +57,9 @@ internal sealed class Peers(long own, ElectionClock clock)
                 return;
             peer = _all[heartbeat.Sender] = new(heartbeat);
         }
-        (peer.Last, peer.KnownAt, peer.HeardAt) = (heartbeat, clock.Now, heartbeat.IsRelayed ? peer.HeardAt : clock.Now);
+        peer.Last = heartbeat;
+        peer.KnownAt = clock.Now;
+        peer.HeardAt = heartbeat.IsRelayed ? peer.HeardAt : clock.Now;
         foreach (var state in shared)
             peer.Standings[state.Address] = state.Standing;
     }

@@ -46,7 +46,8 @@ internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses,
 
     public void Note(EchoReply reply)
     {
-        (_echoAt, _pings.Answered) = (clock.Now, reply.From);
+        _echoAt = clock.Now;
+        _pings.Answered = reply.From;
         NoteAnswer(reply.From);
     }
 
@@ -69,7 +70,10 @@ internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses,
             : Reach.None;
         var standing = new Standing(reach, clock.Since(_routerAt) < RouterProofLasts && !link.HasLostRoute, Fitness.None);
         if (standing != Standing)
-            (Standing, _changedAt) = (standing, clock.Now);
+        {
+            Standing = standing;
+            _changedAt = clock.Now;
+        }
     }
 
     /// <param name="isUrgent">A takeover waits for the proof.</param>
@@ -130,7 +134,8 @@ internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses,
         {
             if (Answered is { } same)
             {
-                (Answered, _next) = (null, 0);
+                Answered = null;
+                _next = 0;
                 return same;
             }
             if (list() is not [_, ..] all)

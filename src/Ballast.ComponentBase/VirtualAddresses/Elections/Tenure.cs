@@ -70,8 +70,12 @@ internal sealed class Tenure(uint term, Claims claims, LinkView view)
     /// <param name="isFirst">
     /// A later candidate waits a moment: the one before it may only have been slow, and have just taken it too.
     /// </param>
-    public void AnnounceTakeover(bool isFirst) =>
-        (AnnounceAt, IsUnannounced, _repeats) = (_clock.Now + (isFirst ? 0 : ClaimsMeet), true, 2);
+    public void AnnounceTakeover(bool isFirst)
+    {
+        AnnounceAt = _clock.Now + (isFirst ? 0 : ClaimsMeet);
+        IsUnannounced = true;
+        _repeats = 2;
+    }
 
     /// <summary>Some neighbours have followed a rival.</summary>
     public void AnnounceAgain() => (AnnounceAt, _repeats) = (AnnounceAt ?? _clock.Now + ClaimsMeet, Math.Max(_repeats, 1));
@@ -87,8 +91,12 @@ internal sealed class Tenure(uint term, Claims claims, LinkView view)
             AnnounceAt ??= _clock.Now;
     }
 
-    public void Announced() =>
-        (AnnounceAt, IsUnannounced, _repeats) = (_repeats > 0 ? _clock.Now + 1000 : null, false, Math.Max(0, _repeats - 1));
+    public void Announced()
+    {
+        AnnounceAt = _repeats > 0 ? _clock.Now + 1000 : null;
+        IsUnannounced = false;
+        _repeats = Math.Max(0, _repeats - 1);
+    }
 
     /// <summary>The rule of 0.10.0, which the other host follows.</summary>
     private bool LosesTo(Announcement legacy, Standing own) =>

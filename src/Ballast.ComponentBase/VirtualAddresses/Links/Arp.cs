@@ -51,7 +51,9 @@ internal sealed class Arp(InterfaceFacts link) : INeighbourProtocol
     {
         if (packet.Length < 28 || packet is not [0, var hardware, 0x08, 0x00, 6, 4, 0, var operation, ..])
             return null;
-        var (sender, from, to) = (BigEndian.Number(packet[8..14]), new IPAddress(packet[14..18]), new IPAddress(packet[24..28]));
+        var sender = BigEndian.Number(packet[8..14]);
+        var from = new IPAddress(packet[14..18]);
+        var to = new IPAddress(packet[24..28]);
         return sender == own ? null
             : from.Equals(to) ? new Announcement(from, sender, operation == Request, IsQuiet: hardware == ExperimentalHardware)
             : operation == Reply ? (BigEndian.Number(packet[18..24]) == own ? new NeighbourReply(from, sender) : null)

@@ -35,7 +35,8 @@ internal static class HeartbeatFormat
         List<byte[]> payloads = [];
         for (var next = 0; next < records.Count; )
         {
-            var (first, body) = (next, new List<byte>());
+            var first = next;
+            var body = new List<byte>();
             for (; next < records.Count && body.Count < MostBytes - HeaderLength - StateLength - 3 * addressLength; next++)
             {
                 var shared = next == first ? 0 : records[next].AsSpan().CommonPrefixLength(records[next - 1]);
@@ -51,7 +52,8 @@ internal static class HeartbeatFormat
     {
         if (payload.Length < HeaderLength + 2 * addressLength || !payload.StartsWith(Magic) || payload[5] != addressLength)
             return null;
-        var (states, record) = (new List<AddressState>(), new byte[StateLength + addressLength]);
+        var states = new List<AddressState>();
+        var record = new byte[StateLength + addressLength];
         for (var rest = payload[(HeaderLength + 2 * addressLength)..]; states.Count < Number(payload[7..9]); )
         {
             if (rest is not [var shared, .. var bytes] || shared >= record.Length || bytes.Length < record.Length - shared)
@@ -99,7 +101,9 @@ internal static class HeartbeatFormat
 
     private static AddressState State(ReadOnlySpan<byte> record)
     {
-        var (holder, sequence, term) = (Number(record[..6]), (ushort)Number(record[6..8]), (uint)Number(record[9..13]));
+        var holder = Number(record[..6]);
+        var sequence = (ushort)Number(record[6..8]);
+        var term = (uint)Number(record[9..13]);
         Claim? claim = holder == 0 ? null : new(holder, term, sequence, Standing(record[8]), (record[8] & Uncontested) != 0);
         return new(new(record[StateLength..]), Standing(record[13]), claim, (record[13] & Yielded) != 0);
     }

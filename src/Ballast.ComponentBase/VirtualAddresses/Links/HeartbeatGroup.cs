@@ -22,7 +22,8 @@ internal sealed class HeartbeatGroup : IDisposable
 
     public HeartbeatGroup(InterfaceFacts link)
     {
-        (_link, _group) = (link, IPAddress.Parse(link.IsIPv6 ? "ff02::114" : "224.0.0.254"));
+        _link = link;
+        _group = IPAddress.Parse(link.IsIPv6 ? "ff02::114" : "224.0.0.254");
         _socket = new(link.IsIPv6 ? ProtocolType.IcmpV6 : ProtocolType.Icmp, link, _group);
     }
 

@@ -26,8 +26,14 @@ internal sealed class LinuxLink : ILink
 
     private LinuxLink(InterfaceFacts facts, TimeProvider time)
     {
-        (_facts, _time, _heartbeats, _group) = (facts, time, new(HeartbeatEtherType, facts), new(facts));
-        (_neighbours, _echo, _tables, _addresses) = (INeighbourProtocol.On(facts), new(facts), new(facts), new(facts.Index));
+        _facts = facts;
+        _time = time;
+        _heartbeats = new(HeartbeatEtherType, facts);
+        _group = new(facts);
+        _neighbours = INeighbourProtocol.On(facts);
+        _echo = new(facts);
+        _tables = new(facts);
+        _addresses = new(facts.Index);
     }
 
     public long Hardware => _facts.Hardware;

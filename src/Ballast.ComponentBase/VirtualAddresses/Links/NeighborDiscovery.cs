@@ -43,7 +43,8 @@ internal sealed class NeighborDiscovery(InterfaceFacts link) : INeighbourProtoco
     {
         if (packet.Length < 32 || packet[0] is not (Solicitation or Advertisement) || packet[24..26] is not [1 or 2, 1])
             return null;
-        var (address, sender) = (new IPAddress(packet[8..24]), BigEndian.Number(packet[26..32]));
+        var address = new IPAddress(packet[8..24]);
+        var sender = BigEndian.Number(packet[26..32]);
         return sender == own ? null
             : packet[0] == Solicitation ? (to.Equals(AllNodes) ? new AddressProbe(address, sender) : new NeighbourRequest(address, from))
             : (packet[4] & Solicited) != 0 ? new NeighbourReply(address, sender)

@@ -28,7 +28,8 @@ internal sealed class PacketSocket : IDisposable
     /// <exception cref="UsageException">The kernel refuses; most likely this process lacks CAP_NET_RAW.</exception>
     public PacketSocket(ushort etherType, InterfaceFacts link)
     {
-        (_type, _hardware) = (etherType, link.Hardware);
+        _type = etherType;
+        _hardware = link.Hardware;
         // sockaddr_ll: family, protocol, interface, and nothing of the hardware address.
         byte[] here =
         [
@@ -63,7 +64,8 @@ internal sealed class PacketSocket : IDisposable
             var length = (int)Libc.Receive(_socket, _buffer, (nuint)_buffer.Length, MSG_DONTWAIT);
             if (length < HeaderLength)
                 break;
-            var (to, from) = (BigEndian.Number(_buffer.AsSpan(0, 6)), BigEndian.Number(_buffer.AsSpan(6, 6)));
+            var to = BigEndian.Number(_buffer.AsSpan(0, 6));
+            var from = BigEndian.Number(_buffer.AsSpan(6, 6));
             if (from != _hardware && (to == _hardware || to == Everybody) && parse(_buffer.AsSpan(HeaderLength..length)) is { } packet)
                 packets.Add(packet);
         }

@@ -48,7 +48,10 @@ internal sealed class CriContainers(CriSettings settings)
             Linux = new() { Resources = Resources(pod, spec), SecurityContext = Security(pod, spec, image) },
         };
         if (target is not null && result.Linux.SecurityContext.NamespaceOptions is { Pid: Wire.NamespaceMode.Container } namespaces)
-            (namespaces.Pid, namespaces.TargetId) = (Wire.NamespaceMode.Target, target);
+        {
+            namespaces.Pid = Wire.NamespaceMode.Target;
+            namespaces.TargetId = target;
+        }
         result.Linux.SecurityContext.SupplementalGroups.AddRange(config.Source.Groups.Except(CriSandboxes.Groups(pod)));
         result.Linux.Resources.CpusetCpus = config.Source.Edits.Cpus;
         result.Command.AddRange(config.Command.Take(words));
@@ -113,7 +116,8 @@ internal sealed class CriContainers(CriSettings settings)
     public Wire.LinuxContainerResources Resources(V1Pod pod, V1Container spec)
     {
         // A program that sizes itself by its cgroup must see the pod's limit, if it has none of its own.
-        var (own, shared) = (PodResources.Cgroup(spec.Resources), PodResources.Cgroup(pod.Spec.Resources));
+        var own = PodResources.Cgroup(spec.Resources);
+        var shared = PodResources.Cgroup(pod.Spec.Resources);
         // A quota would only throttle a container that cannot leave its own CPUs.
         var hasOwnCpus = settings.Containers.StaticCpus is not null && StaticCpuPolicy.CountFor(pod, spec) > 0;
         var resources = Resources(
@@ -168,7 +172,8 @@ internal sealed class CriContainers(CriSettings settings)
 
     private Wire.LinuxContainerSecurityContext Security(V1Pod pod, V1Container spec, Image image)
     {
-        var (own, shared) = (spec.SecurityContext, pod.Spec.SecurityContext);
+        var own = spec.SecurityContext;
+        var shared = pod.Spec.SecurityContext;
         var result = new Wire.LinuxContainerSecurityContext
         {
             Privileged = own?.Privileged == true,

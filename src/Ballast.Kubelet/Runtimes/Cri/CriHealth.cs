@@ -23,7 +23,8 @@ internal sealed class CriHealth(Action errorChanged, TimeProvider time, ILogger 
     {
         NetworkError = Trouble("NetworkReady", "container runtime network");
         SetError(Trouble("RuntimeReady", "container runtime") ?? NetworkError);
-        (_answers, _answeredAt) = (true, time.GetTimestamp());
+        _answers = true;
+        _answeredAt = time.GetTimestamp();
 
         string? Trouble(string type, string what) =>
             status.Status.Conditions.FirstOrDefault(c => !c.Status && c.Type == type) is { } failed

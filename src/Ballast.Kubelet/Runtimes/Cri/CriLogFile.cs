@@ -84,7 +84,8 @@ internal sealed record CriLogFile(string Path)
             while (true)
             {
                 // A read that starts after the exit was seen gets the complete file.
-                var (last, stamp) = (!options.Follow || hasEnded(), Stamp);
+                var last = !options.Follow || hasEnded();
+                var stamp = Stamp;
                 await CopyAsync(file, writer, cancel);
                 await output.FlushAsync(cancel);
                 if (last || writer.IsFull)
@@ -163,7 +164,9 @@ internal sealed record CriLogFile(string Path)
         if (lines <= 0)
             return file.Length;
         var buffer = new byte[MostInMemory];
-        var (seen, upTo, lineStart) = (0L, file.Length, -1L);
+        var seen = 0L;
+        var upTo = file.Length;
+        var lineStart = -1L;
         while (upTo > 0)
         {
             var from = Math.Max(0, upTo - buffer.Length);

@@ -34,8 +34,14 @@ internal sealed class CriMonitor : IAsyncDisposable
         ILogger logger
     )
     {
-        (_connection, _settings, _prepare, _time, _logger) = (connection, settings, prepare, time, logger);
-        (_cache, _relister, _health) = (cache, relister, health);
+        _connection = connection;
+        _settings = settings;
+        _prepare = prepare;
+        _time = time;
+        _logger = logger;
+        _cache = cache;
+        _relister = relister;
+        _health = health;
         _rotation = new CriLogRotation(time, logger, settings.Containers.LogMaxSize, settings.Containers.LogMaxFiles);
         _relists = new(time);
         _following = Task.Run(FollowAsync);
@@ -108,7 +114,8 @@ internal sealed class CriMonitor : IAsyncDisposable
     private async Task PrepareAsync(CancellationToken cancel)
     {
         var version = await _connection.Runtime.VersionAsync(new(), cancellationToken: cancel).Answer(cancel);
-        (Name, Version) = (version.RuntimeName, version.RuntimeVersion.TrimStart('v'));
+        Name = version.RuntimeName;
+        Version = version.RuntimeVersion.TrimStart('v');
         _settings.Cgroups.Driver = await CgroupDriverChoice.MakeAsync(_connection, Name, _settings.SystemdCgroups, _logger, cancel);
         var status = await _connection.Runtime.StatusAsync(new() { Verbose = true }, cancellationToken: cancel).Answer(cancel);
         Features = CriStatuses.FeaturesOf(status);

@@ -24,7 +24,8 @@ internal sealed class CriRelister(CriConnection connection, CriCache cache, Acti
         _sinceRelist?.ObserveDuration();
         _sinceRelist = CriMetrics.RelistInterval.NewTimer();
         // Something created during the relist is missing from the lists, but is not gone.
-        var (sandboxesBefore, containersBefore) = (cache.Sandboxes.ToList(), cache.Containers.ToList());
+        var sandboxesBefore = cache.Sandboxes.ToList();
+        var containersBefore = cache.Containers.ToList();
         var sandboxes = (await connection.Runtime.ListPodSandboxAsync(new(), cancellationToken: cancel).Answer(cancel))
             .Items.Where(s => s.Labels.ContainsKey(CriLabels.PodUid))
             .ToDictionary(s => s.Id);

@@ -34,7 +34,10 @@ internal sealed class CriRuntime : IRuntime
         ILogger<CriRuntime> logger
     )
     {
-        (_connection, _settings, _time, _logger) = (connection, settings, time, logger);
+        _connection = connection;
+        _settings = settings;
+        _time = time;
+        _logger = logger;
         _describeSandbox = new CriSandboxes(settings);
         _describeContainer = new CriContainers(settings);
         Images = new CriImageService(connection, settings.Pull);

@@ -8,7 +8,9 @@ internal static class CriStatuses
 {
     public static PodSandbox SandboxOf(string id, Wire.PodSandboxStatus status, CriSettings settings)
     {
-        var (name, ns, uid) = (status.Metadata.Name, status.Metadata.Namespace, status.Metadata.Uid);
+        var name = status.Metadata.Name;
+        var ns = status.Metadata.Namespace;
+        var uid = status.Metadata.Uid;
         var usesNodeNetwork = status.Linux?.Namespaces?.Options?.Network == Wire.NamespaceMode.Node;
         var grace =
             status.Annotations.TryGetValue(CriLabels.GracePeriod, out var text)

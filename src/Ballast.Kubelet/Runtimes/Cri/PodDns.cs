@@ -68,7 +68,8 @@ internal sealed record PodDns(IReadOnlyList<string> Servers, string Domain, stri
     /// <summary>Returns what is left as a line; null if that is all.</summary>
     private static string? Keep(IList<string> all, IEnumerable<string> wanted)
     {
-        var (kept, before) = (wanted.ToList(), all.Count);
+        var kept = wanted.ToList();
+        var before = all.Count;
         all.Clear();
         kept.ForEach(all.Add);
         return kept.Count < before ? string.Join(' ', kept) : null;

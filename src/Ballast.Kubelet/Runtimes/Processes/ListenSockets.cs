@@ -22,7 +22,8 @@ internal sealed class ListenSockets(TimeProvider time, ILogger logger) : IDispos
     /// <summary>The descriptors for a process that is about to start; none if it asks for none, or the address is taken.</summary>
     public IReadOnlyList<int> For(PodSandboxConfig pod, ContainerConfig container)
     {
-        var (owner, address) = (OwnerOf(pod, container), container.Environment.GetValueOrDefault(SocketActivation.ListenVariable));
+        var owner = OwnerOf(pod, container);
+        var address = container.Environment.GetValueOrDefault(SocketActivation.ListenVariable);
         lock (_lock)
         {
             if (_byOwner.TryGetValue(owner, out var held) && held.Address != address)
@@ -130,7 +131,8 @@ internal sealed class ListenSockets(TimeProvider time, ILogger logger) : IDispos
         public void KeepFor(string? podUid)
         {
             Expiry?.Dispose();
-            (PodUid, Expiry) = (podUid, null);
+            PodUid = podUid;
+            Expiry = null;
         }
     }
 }

@@ -45,7 +45,10 @@ internal sealed class ProcessRuntime : IRuntime
         ProcessScopes? scopes = null
     )
     {
-        (_nodeName, _nodeIP, _time, _logger) = (nodeName, nodeIP, time, logger);
+        _nodeName = nodeName;
+        _nodeIP = nodeIP;
+        _time = time;
+        _logger = logger;
         _records = new Records(folder, logger);
         _sockets = new ListenSockets(time, logger);
         Adopt();

@@ -14,7 +14,8 @@ internal sealed class ProcessStats(IEnumerable<ContainerRecord> records, TimePro
             try
             {
                 using var process = Process.GetProcessById(record.Process!.Pid);
-                var (now, resident) = (time.GetUtcNow().UtcDateTime, process.WorkingSet64);
+                var now = time.GetUtcNow().UtcDateTime;
+                var resident = process.WorkingSet64;
                 usage[record.Container.Id] = new(
                     new(now, (long)process.TotalProcessorTime.TotalNanoseconds),
                     new(now, resident, resident, resident),

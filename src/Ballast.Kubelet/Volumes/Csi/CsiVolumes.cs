@@ -99,7 +99,8 @@ internal sealed class CsiVolumes(
         var driver = await DriverAsync(record.DriverName, cancel);
         using var locked = await _busy.EnterAsync(record.UniqueName, cancel);
         _published.TryRemove(folder, out _);
-        var (mayBeSetUp, isLast) = (!_neverStaged.ContainsKey(record.UniqueName), UsersOf(record) == 1);
+        var mayBeSetUp = !_neverStaged.ContainsKey(record.UniqueName);
+        var isLast = UsersOf(record) == 1;
         if (mayBeSetUp)
             await UndoAsync(driver.CallAsync((plugin, options) => plugin.NodeUnpublishVolumeAsync(At(TargetIn(folder)), options), cancel));
         if (isLast && record.StagingPath is { Length: > 0 } staging)
@@ -213,7 +214,8 @@ internal sealed class CsiVolumes(
     /// <summary>Finishes what the driver's resizer began. A failure leaves the volume usable, and the next refresh tries again.</summary>
     private async Task<bool> TryExpandAsync(CsiVolume volume, CsiCalls calls, CancellationToken cancel)
     {
-        var (claim, size) = (volume.Claim!, volume.Spec.Capacity["storage"]);
+        var claim = volume.Claim!;
+        var size = volume.Spec.Capacity["storage"];
         if (!await TryReportAsync(ClaimExpansion.Started(claim)))
             return false;
         try

@@ -66,7 +66,8 @@ internal sealed class BlockedDrains(ApiClient api, StoredState backup, TimeProvi
 
     private async Task<bool> IsRefusedAtOnceAsync(GuardedPods budget, CancellationToken cancel)
     {
-        var (nodes, why) = (new SortedSet<string>(StringComparer.Ordinal), "");
+        var nodes = new SortedSet<string>(StringComparer.Ordinal);
+        var why = "";
         // The answer depends only on which budgets select a pod, and on whether it is Ready.
         foreach (var alike in budget.Pods.GroupBy(pod => (pod.IsReady, string.Join(',', pod.Labels() ?? new Dictionary<string, string>()))))
         {

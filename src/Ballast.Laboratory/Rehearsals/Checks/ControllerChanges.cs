@@ -30,12 +30,14 @@ internal static class ControllerChanges
         var catchesUp = stage == Stage.Restored;
         foreach (var key in before.Items.Keys.Union(after.Items.Keys).Order(StringComparer.Ordinal))
         {
-            var (old, now) = (before.Find(key), after.Find(key));
+            var old = before.Find(key);
+            var now = after.Find(key);
             if (old?.Revision == now?.Revision || (now ?? old) is not { } item || ClusterOwn.Has(item))
                 continue;
             if (catchesUp ? OfWorkloads.Concat(OfServices).Contains(item.Resource) : OfWorkloads.Contains(item.Resource) && now is null)
                 continue;
-            var (was, document) = (WithoutEmpty(old?.ToDocument()), WithoutEmpty(now?.ToDocument()));
+            var was = WithoutEmpty(old?.ToDocument());
+            var document = WithoutEmpty(now?.ToDocument());
             if (was?.IsBeingDeleted == true)
                 continue;
             var isDeleted = document is null || document.IsBeingDeleted;

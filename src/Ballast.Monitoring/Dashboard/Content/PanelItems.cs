@@ -178,7 +178,8 @@ internal sealed class PanelItems(ClusterView view, Runbook runbook, DateTimeOffs
     /// <summary>What holds self-healing back, then what it did last.</summary>
     public IEnumerable<Item> Remediations()
     {
-        var (status, list) = (view.Survey.Remediation, runbook.Ballast("List what the cluster has done", "remediation list"));
+        var status = view.Survey.Remediation;
+        var list = runbook.Ballast("List what the cluster has done", "remediation list");
         if (status.Pause is { } pause)
             yield return new("remediation/pause", "Self-healing", Health.Warning, "", [runbook.Ballast("End it", "remediation resume")])
             {

@@ -35,7 +35,8 @@ internal sealed class Runbook(Remedies remedies)
 
     public IEnumerable<Help> ForComponent(string component, HostStatus host)
     {
-        var (what, where) = (UntrustedText.Argument(component), UntrustedText.Argument(host.Name));
+        var what = UntrustedText.Argument(component);
+        var where = UntrustedText.Argument(host.Name);
         if (host.State != "running")
             yield return ForHost(host).First();
         else if (host.Components.Any(c => c.Name == component && c.State == "paused"))

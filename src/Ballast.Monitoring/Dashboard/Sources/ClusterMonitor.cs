@@ -40,7 +40,10 @@ internal sealed class ClusterMonitor
     /// <param name="log">Gets the failures of watches.</param>
     public ClusterMonitor(Func<IHostSet> hostSet, ClusterStatus first, TimeProvider time, ILogger log)
     {
-        (_hostSet, _kubeconfig, _time, _log) = (hostSet, first.Kubeconfig, time, log);
+        _hostSet = hostSet;
+        _kubeconfig = first.Kubeconfig;
+        _time = time;
+        _log = log;
         _survey = new(first, time.GetUtcNow());
         _backends = first.Backends;
         _probes = new(time, () => _changed = true);

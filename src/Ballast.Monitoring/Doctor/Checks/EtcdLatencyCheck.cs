@@ -26,7 +26,8 @@ internal sealed class EtcdLatencyCheck : ICheck
     public IEnumerable<Finding> Run(ClusterFacts cluster)
     {
         var each = cluster.Answering.Select(server => (server.Url, All: Increase(server, Count), Fast: Increase(server, Bucket))).ToList();
-        var (recent, fast) = (each.Sum(server => server.All), each.Sum(server => server.Fast));
+        var recent = each.Sum(server => server.All);
+        var fast = each.Sum(server => server.Fast);
         var writes = Total(cluster.Samples(Count));
         var mean = 1000 * Total(cluster.Samples(Sum)) / Math.Max(1, writes);
         var overall = $"the mean of {writes:0} writes since the API servers started is {mean:0} ms";

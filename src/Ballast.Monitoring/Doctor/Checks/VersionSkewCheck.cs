@@ -22,7 +22,8 @@ internal sealed class VersionSkewCheck : ICheck
             .ToList();
         if (servers.Count == 0)
             throw new NotSeenException("the API server's version is not a release number");
-        var (oldest, newest) = (servers[0].Minor, servers[^1].Minor);
+        var oldest = servers[0].Minor;
+        var newest = servers[^1].Minor;
         var evidence = $"API servers run {string.Join(", ", servers)}";
         if (newest - oldest > 1)
             yield return new(Severity.Warning, "the API servers are more than one minor version apart", evidence, cluster.Remedies.Upgrade);

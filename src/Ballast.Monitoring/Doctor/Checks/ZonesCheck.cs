@@ -23,7 +23,8 @@ internal sealed class ZonesCheck : ICheck
         var severity = available >= 3 && members.Count >= 3 && servers.Count > 1 ? Severity.Warning : Severity.Advice;
         foreach (var zone in zones)
         {
-            var (lostMembers, lostServers) = (members.Count(h => h.Zone == zone), servers.Count(h => h.Zone == zone));
+            var lostMembers = members.Count(h => h.Zone == zone);
+            var lostServers = servers.Count(h => h.Zone == zone);
             if (lostServers == servers.Count || !new QuorumSize(members.Count, members.Count - lostMembers).Holds)
                 yield return new(
                     severity,

@@ -95,7 +95,8 @@ internal sealed class DefaultPreemptionPlugin(
         );
         var start = nodes.Length == 0 ? 0 : random.Next(nodes.Length);
         var search = new VictimSearch(_profile!, budgets.List());
-        var (candidates, refusals) = (new List<Candidate>(), new Dictionary<string, Status>());
+        var candidates = new List<Candidate>();
+        var refusals = new Dictionary<string, Status>();
         var harmless = false;
         for (var i = 0; i < nodes.Length; i++)
         {

@@ -20,7 +20,8 @@ internal sealed class VictimSearch(SchedulingProfile profile, IReadOnlyList<V1Po
         var removable = actual.Pods.Where(p => p.Priority < pod.Priority).ToArray();
         if (removable.Length == 0)
             return (null, NoVictims);
-        var (state, node) = (cycle.Clone(), actual.Clone());
+        var state = cycle.Clone();
+        var node = actual.Clone();
         foreach (var victim in removable)
             Remove(state, pod, victim, node);
         if (profile.RunFilterWithNominated(state, pod, node) is { } refusal)
@@ -62,7 +63,8 @@ internal sealed class VictimSearch(SchedulingProfile profile, IReadOnlyList<V1Po
     /// <summary>Takes each pod's disruption off the budgets that cover it; a pod violates one that has none left.</summary>
     private (List<PodInfo> Violating, List<PodInfo> Others) SplitByBudget(IEnumerable<PodInfo> pods)
     {
-        var (violating, others) = (new List<PodInfo>(), new List<PodInfo>());
+        var violating = new List<PodInfo>();
+        var others = new List<PodInfo>();
         var left = _budgets.Select(b => b.Budget.Status?.DisruptionsAllowed ?? 0).ToArray();
         foreach (var pod in pods)
         {

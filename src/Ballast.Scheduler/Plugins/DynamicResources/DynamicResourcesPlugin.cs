@@ -61,14 +61,19 @@ internal sealed class DynamicResourcesPlugin
     )
     {
         var claims = informers.For<Resourcev1ResourceClaim>();
-        (_claims, _pending, _unanswered) = (new(claims.Store), new(claims), new(claims, time));
+        _claims = new(claims.Store);
+        _pending = new(claims);
+        _unanswered = new(claims, time);
         _byDevice = DeviceUse.IndexOn(claims.Store);
         _pools = new(informers.For<V1ResourceSlice>(), hasTaintRules ? informers.For<V1DeviceTaintRule>() : null);
         _classes = informers.For<V1DeviceClass>().Store;
-        (_extended, _pods) = (new(_classes), client.Resources<V1Pod>());
+        _extended = new(_classes);
+        _pods = client.Resources<V1Pod>();
         _nodes = informers.For<V1Node>().Store;
         _writer = new(client.Resources<Resourcev1ResourceClaim>(), claims.Store, _unanswered, arguments.BindingTimeout, time);
-        (_selector, _events, _time) = (selector, events, time);
+        _selector = selector;
+        _events = events;
+        _time = time;
         _filterTimeout = arguments.FilterTimeout;
         Events =
         [
@@ -102,7 +107,8 @@ internal sealed class DynamicResourcesPlugin
         if (claims.Count == 0 && !hasExtended)
             return Status.Skip;
         var pending = _pending.List();
-        var (ready, open) = (new List<Resourcev1ResourceClaim>(), new List<OpenClaim>());
+        var ready = new List<Resourcev1ResourceClaim>();
+        var open = new List<OpenClaim>();
         foreach (var claim in claims)
         {
             if (claim.Status?.Allocation is not null)

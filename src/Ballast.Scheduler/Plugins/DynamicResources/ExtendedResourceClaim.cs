@@ -12,7 +12,8 @@ internal sealed record ExtendedResourceClaim(Resourcev1ResourceClaim Claim, V1Po
     /// <returns>Null if the pod needs no claim.</returns>
     public static ExtendedResourceClaim? For(V1Pod pod, Func<string, string?> classOf)
     {
-        var (requests, mappings) = (new List<V1DeviceRequest>(), new List<V1ContainerExtendedResourceRequest>());
+        var requests = new List<V1DeviceRequest>();
+        var mappings = new List<V1ContainerExtendedResourceRequest>();
         foreach (var demands in DemandsOf(pod).GroupBy(d => d.Resource))
         {
             if (classOf(demands.Key) is not { } className)

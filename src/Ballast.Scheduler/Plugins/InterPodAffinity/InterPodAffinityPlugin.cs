@@ -93,9 +93,13 @@ internal sealed class InterPodAffinityPlugin(InterPodAffinityArgs args)
 
     public void NormalizeScore(CycleState state, PodInfo pod, IReadOnlyList<NodeInfo> nodes, Span<long> scores)
     {
-        var (least, most) = (long.MaxValue, long.MinValue);
+        var least = long.MaxValue;
+        var most = long.MinValue;
         foreach (var score in scores)
-            (least, most) = (Math.Min(least, score), Math.Max(most, score));
+        {
+            least = Math.Min(least, score);
+            most = Math.Max(most, score);
+        }
         foreach (ref var score in scores)
             score = most > least ? (long)(Scores.Max * ((double)(score - least) / (most - least))) : 0;
     }

@@ -14,7 +14,8 @@ internal sealed class Rules : ICycleData
 
     public Rules(PodInfo pod, Snapshot snapshot)
     {
-        (_pod, _snapshot) = (pod, snapshot);
+        _pod = pod;
+        _snapshot = snapshot;
         _affinity =
         [
             .. pod.RequiredAffinity.Select(t => new AdjustedCounts(PodCounts.Matching(snapshot, t.TopologyKey, pod.RequiredAffinity))),
@@ -28,7 +29,8 @@ internal sealed class Rules : ICycleData
 
     private Rules(Rules other)
     {
-        (_pod, _snapshot) = (other._pod, other._snapshot);
+        _pod = other._pod;
+        _snapshot = other._snapshot;
         _affinity = [.. other._affinity.Select(c => c.Copy())];
         _antiAffinity = [.. other._antiAffinity.Select(c => c.Copy())];
         _existing = [.. other._existing.Select(e => (e.Term, e.Counts.Copy()))];

@@ -42,8 +42,11 @@ internal sealed class FitPlugin(NodeResourcesFitArgs args, ExtendedResources? de
 
     public Status? Filter(CycleState state, PodInfo pod, NodeInfo node)
     {
-        var (wanted, used, has) = (pod.Requests, node.Requested, node.Allocatable);
-        var (refused, hopeless) = (node.PodCount + 1 > node.AllowedPods ? 1 : 0, false);
+        var wanted = pod.Requests;
+        var used = node.Requested;
+        var has = node.Allocatable;
+        var refused = node.PodCount + 1 > node.AllowedPods ? 1 : 0;
+        var hopeless = false;
         Compare(wanted.MilliCpu, used.MilliCpu, has.MilliCpu, 2);
         Compare(wanted.Memory, used.Memory, has.Memory, 4);
         Compare(wanted.EphemeralStorage, used.EphemeralStorage, has.EphemeralStorage, 8);

@@ -90,7 +90,8 @@ internal sealed class PodTopologySpreadPlugin(DefaultSpread defaults)
         double score = 0;
         for (var i = 0; i < preference.Constraints.Length; i++)
         {
-            var (constraint, counts) = (preference.Constraints[i], preference.Counts[i]);
+            var constraint = preference.Constraints[i];
+            var counts = preference.Counts[i];
             if (counts.DomainOf(node) is not (var domain and >= 0))
                 continue;
             // A host's count is the node's own.
@@ -103,10 +104,14 @@ internal sealed class PodTopologySpreadPlugin(DefaultSpread defaults)
     public void NormalizeScore(CycleState state, PodInfo pod, IReadOnlyList<NodeInfo> nodes, Span<long> scores)
     {
         var preference = state.Read<Preference>();
-        var (least, most) = (long.MaxValue, 0L);
+        var least = long.MaxValue;
+        var most = 0L;
         for (var i = 0; i < scores.Length; i++)
             if (!preference.IsOutside(nodes[i]))
-                (least, most) = (Math.Min(least, scores[i]), Math.Max(most, scores[i]));
+            {
+                least = Math.Min(least, scores[i]);
+                most = Math.Max(most, scores[i]);
+            }
         for (var i = 0; i < scores.Length; i++)
             scores[i] =
                 preference.IsOutside(nodes[i]) ? 0
@@ -143,10 +148,8 @@ internal sealed class PodTopologySpreadPlugin(DefaultSpread defaults)
             return true;
         var constraints = Strict(pod);
         var keys = Keys(constraints);
-        var (before, after) = (
-            e.OldNode is { } old && SpreadConstraint.HasAll(old, keys),
-            e.Node is { } now && SpreadConstraint.HasAll(now, keys)
-        );
+        var before = e.OldNode is { } old && SpreadConstraint.HasAll(old, keys);
+        var after = e.Node is { } now && SpreadConstraint.HasAll(now, keys);
         if (e.OldNode is null || e.Node is null || before != after)
             return before || after;
         return after && (keys.Any(k => e.OldNode.Labels[k] != e.Node.Labels[k]) || (e.Kinds & ClusterEvents.NodeTaints) != 0);
@@ -209,7 +212,8 @@ internal sealed class PodTopologySpreadPlugin(DefaultSpread defaults)
 
         private static int FindLeast(AdjustedCounts counts, int minDomains)
         {
-            var (least, domains) = (int.MaxValue, 0);
+            var least = int.MaxValue;
+            var domains = 0;
             for (var i = 0; i < counts.Counts.Domains; i++)
             {
                 if (!counts.Counts.HasNodes(i))

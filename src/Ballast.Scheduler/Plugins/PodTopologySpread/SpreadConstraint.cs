@@ -15,7 +15,9 @@ internal sealed class SpreadConstraint
 
     public SpreadConstraint(V1TopologySpreadConstraint constraint, LabelSelector selector)
     {
-        (TopologyKey, MaxSkew, MinDomains) = (constraint.TopologyKey, constraint.MaxSkew, constraint.MinDomains ?? 1);
+        TopologyKey = constraint.TopologyKey;
+        MaxSkew = constraint.MaxSkew;
+        MinDomains = constraint.MinDomains ?? 1;
         _selector = selector;
         _honorAffinity = constraint.NodeAffinityPolicy != "Ignore";
         HonorsTaints = constraint.NodeTaintsPolicy == "Honor";
@@ -48,7 +50,8 @@ internal sealed class SpreadConstraint
     public static DomainCounts[] Count(SpreadConstraint[] constraints, Snapshot snapshot, PodInfo owner, IReadOnlyList<string> required)
     {
         // What determines which nodes are included. It can be as large as the pod, so all constraints share it.
-        var (spec, labels) = (owner.Pod.Spec, string.Join(',', required));
+        var spec = owner.Pod.Spec;
+        var labels = string.Join(',', required);
         var nodes = Digest.Of(NodesOf(spec));
         var tolerations = Digest.Of(Array.Exists(constraints, c => c.HonorsTaints) ? JsonCodec.Api.Serialize(spec.Tolerations ?? []) : "");
         return Array.ConvertAll(constraints, c =>

@@ -11,7 +11,8 @@ internal static class ControlPlaneSelection
     /// <summary>One action for a cluster of <c>up</c>, for this machine, and for <c>-f</c>.</summary>
     public static Command OnControlPlaneAgents(this Command command, OnHosts run)
     {
-        var (selection, time) = (new HostSetSelection(command), TimeProvider.System);
+        var selection = new HostSetSelection(command);
+        var time = TimeProvider.System;
         command.OnRun(
             (result, cancel) =>
                 run(HostAgents.OfControlPlanes(selection.Of(result), new ConsoleSteps(time), time), selection.Flags(result), result, cancel)

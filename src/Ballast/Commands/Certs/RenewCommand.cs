@@ -36,7 +36,8 @@ internal static class RenewCommand
             async (result, cancel) =>
             {
                 var wanted = Named(result.GetValue(which)!);
-                var (renewed, external) = (0, new List<string>());
+                var renewed = 0;
+                var external = new List<string>();
                 foreach (var host in hosts.Of(result))
                 {
                     cancel.ThrowIfCancellationRequested();
@@ -57,7 +58,8 @@ internal static class RenewCommand
         return command.WithFile(
             async (machines, result, cancel) =>
             {
-                var (name, isDue) = (result.GetValue(which)!, result.GetValue(due));
+                var name = result.GetValue(which)!;
+                var isDue = result.GetValue(due);
                 var wanted = Named(name);
                 var chosen = await hosts.OfAsync(machines, result, cancel);
                 var answers = await MachineCertificates.RenewAsync(chosen, name, isDue, TimeProvider.System, cancel);

@@ -73,7 +73,8 @@ internal sealed class DrillCommand
         command.Arguments.Add(_scenarios);
         foreach (var option in new Option[] { _all, _soak, _rounds, _seed, _report, _hold, _schedule, _image, _consent })
             command.Options.Add(option);
-        (_selection, _output) = (new(command), new(command));
+        _selection = new(command);
+        _output = new(command);
     }
 
     public static Command Create()
@@ -98,7 +99,8 @@ internal sealed class DrillCommand
     private Task<int> HereAsync(ParseResult result, CancellationToken interrupt)
     {
         var plan = PlanOf(result, _selection.Flags(result));
-        var (hostSet, isMachine) = (_selection.Of(result), _selection.Machine(result) is not null);
+        var hostSet = _selection.Of(result);
+        var isMachine = _selection.Machine(result) is not null;
         if (isMachine && !result.GetValue(_consent))
             throw new ClusterException("a drill kills and freezes the components of this machine, floods the API, and blocks writes", 2)
             {

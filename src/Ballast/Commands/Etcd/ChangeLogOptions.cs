@@ -37,7 +37,8 @@ internal sealed class ChangeLogOptions
     /// <param name="present">Null if no backups are scheduled yet.</param>
     public ChangeLogSettings? Of(ParseResult result, BackupSettings? present)
     {
-        var (age, size) = (result.GetValue(_maxAge), result.GetValue(_maxSize));
+        var age = result.GetValue(_maxAge);
+        var size = result.GetValue(_maxSize);
         if (result.GetValue(_enabled) is { } given ? given == "on" : present is not { ChangeLog: null })
             return (present?.ChangeLog ?? ChangeLogSettings.Default).With(age, size);
         return (age ?? size) is null

@@ -27,7 +27,8 @@ internal static class EtcdInitCommand
             HelpName = "URL",
             DefaultValueFactory = _ => [],
         };
-        var (dryRun, wait) = (InitCommand.DryRunOption(), InitCommand.WaitOption());
+        var dryRun = InitCommand.DryRunOption();
+        var wait = InitCommand.WaitOption();
         foreach (var option in new Option[] { config, join, dryRun, wait })
             command.Options.Add(option);
         command.OnRun(
@@ -35,7 +36,8 @@ internal static class EtcdInitCommand
             {
                 var file = result.GetValue(config) is { } given ? InitConfiguration.Read(given.FullName, InitCommand.Components) : new();
                 var settings = host.Settings(result, file.Host);
-                var (self, isDryRun) = (host.Host(result, settings), result.GetValue(dryRun) || file.DryRun);
+                var self = host.Host(result, settings);
+                var isDryRun = result.GetValue(dryRun) || file.DryRun;
                 await new EtcdHostInit(
                     self,
                     QuickBuild.ProgramFor(self.Paths),

@@ -32,7 +32,8 @@ internal sealed class LayoutOptions
         var overrides = present.Overrides.ToDictionary();
         foreach (var option in _options)
         {
-            var (name, value) = (option.Name[2..], result.GetValue(option));
+            var name = option.Name[2..];
+            var value = result.GetValue(option);
             if (value == "")
                 overrides.Remove(name);
             else if (value is not null)

@@ -77,7 +77,8 @@ internal static class MemberCommand
         {
             // Refused for externally managed members, because a removed member exits.
             _ = cluster.Of(result).EtcdHosts;
-            var (which, time) = (result.GetValue(member)!, TimeProvider.System);
+            var which = result.GetValue(member)!;
+            var time = TimeProvider.System;
             await new SilentMember(etcd, new ConsoleSteps(time), time).WaitUntilRemovableAsync(which, cancel);
             var removed = await new EtcdMembership(etcd, time).RemoveAsync(which, cancel);
             Console.WriteLine($"{removed.Called} ({removed.Id}) is no longer a member.");

@@ -43,7 +43,8 @@ internal static class SnapshotVerifyCommand
                 var scratch = ScratchFolder.Make(Path.GetTempPath());
                 try
                 {
-                    var (name, keyFile) = (result.GetValue(what)!, target.KeyFile(result));
+                    var name = result.GetValue(what)!;
+                    var keyFile = target.KeyFile(result);
                     var host = cluster.Find(result)?.First;
                     var hasOwnKeys = IsName(name) && keyFile is not null;
                     var proof = new SnapshotProof(

@@ -27,10 +27,8 @@ internal static class HistoryCommand
             "ballast history --user alice --target s3://bucket/prod --key backup.key"
         );
         var objects = new ObjectOptions(command);
-        var (since, until) = (
-            new TimeOption(command, "--since", "Only what came after."),
-            new TimeOption(command, "--until", "Only up to then.")
-        );
+        var since = new TimeOption(command, "--since", "Only what came after.");
+        var until = new TimeOption(command, "--until", "Only up to then.");
         var user = new Option<string?>("--user") { Description = "Only by users with this in their name.", HelpName = "TEXT" };
         var diff = new Option<bool>("--diff") { Description = "Show each field that changed." };
         var limit = new Option<int>("--limit")

@@ -101,10 +101,8 @@ internal sealed class UndoCommand
     {
         foreach (var step in plan.Steps.Where(step => step.Problem is not null))
             Console.WriteLine(UntrustedText.Printable($"✗ {step.Object}: {step.Problem}"));
-        var (done, all) = (
-            plan.Steps.Count(step => step.Done),
-            plan.Steps.Count(step => step is not { Action: UndoAction.Skip, Problem: null })
-        );
+        var done = plan.Steps.Count(step => step.Done);
+        var all = plan.Steps.Count(step => step is not { Action: UndoAction.Skip, Problem: null });
         Console.WriteLine(
             $"{done} of {all} objects are back at {plan.Time:u}."
                 + (done < all ? $" To go on, run it again with --to rev:{plan.Revision}." : "")
@@ -113,7 +111,10 @@ internal sealed class UndoCommand
 
     private async Task<int> RunAsync(ParseResult result, CancellationToken cancel)
     {
-        var (selection, to, options, isJson) = (_objects.Of(result), _to.Of(result)!, OptionsOf(result), _output.IsJson(result));
+        var selection = _objects.Of(result);
+        var to = _to.Of(result)!;
+        var options = OptionsOf(result);
+        var isJson = _output.IsJson(result);
         if (selection is { Names: [], Labels.IsEverything: true })
             throw new ClusterException("name what to bring back, like namespace/prod, deployment/web or -l app=web", 2);
         if (isJson && Asks(result))
@@ -188,7 +189,8 @@ internal sealed class UndoCommand
     private async Task<int> RunRemotelyAsync(ClusterMachines machines, ParseResult result, CancellationToken cancel)
     {
         _target.RefuseWithFile(result);
-        var (typed, host) = (ClusterFileSelection.Typed(result), (await machines.AnyControlPlaneAsync(cancel)).Ballast);
+        var typed = ClusterFileSelection.Typed(result);
+        var host = (await machines.AnyControlPlaneAsync(cancel)).Ballast;
         if (!Asks(result) || _output.IsJson(result))
             return await host.ShowAsync(typed, cancel);
         var steps = new ConsoleSteps(TimeProvider.System);

@@ -65,7 +65,8 @@ internal sealed class RotateKeyCommand(RotationKind kind, string done)
 
     private async Task<int> HereAsync(HostSetSelection scope, ParseResult result, CancellationToken cancel)
     {
-        var (steps, time) = (new ConsoleSteps(TimeProvider.System), TimeProvider.System);
+        var steps = new ConsoleSteps(TimeProvider.System);
+        var time = TimeProvider.System;
         var rotation = new KeyRotation(kind, scope.Of(result), new KeyBackup(steps, time) { Kind = kind }.AwaitAsync, steps, time)
         {
             OneStage = result.GetValue(_oneStage),

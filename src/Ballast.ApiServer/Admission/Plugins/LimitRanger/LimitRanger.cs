@@ -126,7 +126,8 @@ internal sealed class LimitRanger(AdmissionObjects objects, TimeProvider time) :
         Func<JsonObject, string, Dictionary<string, Quantity>> amountsOf
     )
     {
-        var (requests, limits) = (amountsOf(owner, "requests"), amountsOf(owner, "limits"));
+        var requests = amountsOf(owner, "requests");
+        var limits = amountsOf(owner, "limits");
         if (old is null)
             return LimitRangeItem.Check(item, requests, limits, _ => true);
         var changed = Changed(requests, amountsOf(old, "requests")).Concat(Changed(limits, amountsOf(old, "limits"))).ToHashSet();

@@ -41,14 +41,16 @@ internal static class NodeChange
 
     private static void CheckUpdate(AdmissionAttributes attributes, string node)
     {
-        var (document, old) = (attributes.Document!, attributes.Old!);
+        var document = attributes.Document!;
+        var old = attributes.Old!;
         if (ConfigSource(document) is { } source && !JsonNode.DeepEquals(source, ConfigSource(old)))
             throw attributes.Forbid($"node \"{node}\" is not allowed to update configSource to a new non-nil configSource");
         if (!JsonNode.DeepEquals(Taints(document), Taints(old)))
             throw attributes.Forbid($"node \"{node}\" is not allowed to modify taints");
         if (!JsonNode.DeepEquals(document.Metadata["ownerReferences"], old.Metadata["ownerReferences"]))
             throw attributes.Forbid($"node \"{node}\" is not allowed to modify ownerReferences");
-        var (labels, before) = (document.Labels ?? [], old.Labels ?? []);
+        var labels = document.Labels ?? [];
+        var before = old.Labels ?? [];
         var forbidden = Forbidden(
             labels.Select(l => l.Key).Union(before.Select(l => l.Key)).Where(key => labels.StringAt(key) != before.StringAt(key))
         );

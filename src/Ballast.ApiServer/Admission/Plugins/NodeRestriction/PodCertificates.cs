@@ -16,7 +16,8 @@ internal sealed class PodCertificates(AdmissionObjects objects, IAuthorizer auth
     {
         if (write.Operation != AdmissionOperation.Create)
             throw write.Forbid($"unexpected operation {write.Operation.ToString().ToUpperInvariant()}");
-        var (ns, spec) = (write.Request.Namespace, write.Document.Object("spec"));
+        var ns = write.Request.Namespace;
+        var spec = write.Document.Object("spec");
         if (spec.Text("nodeName") != node)
             throw write.Forbid(
                 $"PodCertificateRequest.Spec.NodeName=\"{spec.Text("nodeName")}\", which is not the requesting node \"{node}\""
@@ -40,7 +41,8 @@ internal sealed class PodCertificates(AdmissionObjects objects, IAuthorizer auth
 
         async Task<JsonObject> NamedAsync(string resource, string inNamespace, string subject)
         {
-            var (name, uid) = (spec.Text(subject + "Name"), spec.Text(subject + "UID"));
+            var name = spec.Text(subject + "Name");
+            var uid = spec.Text(subject + "UID");
             var found = await objects.FindAsync(new("", resource), inNamespace, name, cancel);
             if (found?.Uid != uid)
                 found = await objects.FindNewestAsync(new("", resource), inNamespace, name, cancel);

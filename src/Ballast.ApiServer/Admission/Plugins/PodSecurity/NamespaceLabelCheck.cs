@@ -12,7 +12,8 @@ internal sealed class NamespaceLabelCheck(PodSecurityConfiguration configuration
 
     public async ValueTask ValidateAsync(AdmissionAttributes write, CancellationToken cancel)
     {
-        var (errors, oldErrors) = (new List<FieldError>(), new List<FieldError>());
+        var errors = new List<FieldError>();
+        var oldErrors = new List<FieldError>();
         var labels = write.Document!.Labels;
         var policy = configuration.Defaults.WithLabels(key => labels?.StringAt(key), errors);
         var old = configuration.Defaults.WithLabels(key => write.Old?.Labels?.StringAt(key), oldErrors).Enforced;

@@ -23,8 +23,14 @@ internal sealed class Place
     public Place(JsonElement value, JsonElement? before, FieldPath path)
         : this(value, before, path, isComparable: true, null) { }
 
-    private Place(JsonElement value, JsonElement? before, FieldPath path, bool isComparable, Place? around) =>
-        (Value, _before, Path, _isComparable, _around) = (value, before, path, isComparable, around);
+    private Place(JsonElement value, JsonElement? before, FieldPath path, bool isComparable, Place? around)
+    {
+        Value = value;
+        _before = before;
+        Path = path;
+        _isComparable = isComparable;
+        _around = around;
+    }
 
     public JsonElement Value { get; }
 

@@ -32,7 +32,8 @@ internal static class RuleChecks
     {
         if (RuleTree.Of(SchemaReader.Read(schema.Object!)) is not { } rules)
             return;
-        var (count, costs) = (schema.Errors.Count, new RuleCosts());
+        var count = schema.Errors.Count;
+        var costs = new RuleCosts();
         Check(schema, rules, new(1, null), costs);
         costs.Check(schema);
         if (schema.Errors.Count == count)
@@ -41,7 +42,8 @@ internal static class RuleChecks
 
     private static void CheckText(Field rule)
     {
-        var (text, message) = (rule["rule"], rule["message"]);
+        var text = rule["rule"];
+        var message = rule["message"];
         if (IsBlank(text))
             text.Missing("rule is not specified");
         else if (!message.IsEmpty && IsBlank(message))

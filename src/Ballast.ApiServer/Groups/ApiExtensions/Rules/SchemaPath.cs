@@ -22,10 +22,14 @@ internal sealed record SchemaPath(string FieldPath, JsonObject Schema)
             {
                 if (properties[name] is not JsonObject property)
                     return null;
-                (schema, at) = (property, at.Child(name));
+                schema = property;
+                at = at.Child(name);
             }
             else if (schema["additionalProperties"] is JsonObject values)
-                (schema, at) = (values, at.Key(name));
+            {
+                schema = values;
+                at = at.Key(name);
+            }
             else
                 return null;
         }

@@ -17,10 +17,8 @@ internal static class CertificateProjections
         SignerNames.Check(certificate["signerName"]);
         PodCertificateRequests.CheckUserAnnotations(certificate["userAnnotations"]);
         certificate["keyType"].RequiredOneOf("RSA3072", "RSA4096", "ECDSAP256", "ECDSAP384", "ECDSAP521", "ED25519");
-        var (lifetime, longest) = (
-            certificate["maxExpirationSeconds"],
-            PodCertificateRequests.MaxLifetimeOf(certificate["signerName"].Text)
-        );
+        var lifetime = certificate["maxExpirationSeconds"];
+        var longest = PodCertificateRequests.MaxLifetimeOf(certificate["signerName"].Text);
         if (lifetime.Number < 3600)
             lifetime.Invalid("if provided, maxExpirationSeconds must be >= 3600");
         if (lifetime.Number > longest)
@@ -33,7 +31,9 @@ internal static class CertificateProjections
 
     private static Field[] CheckBundle(Field bundle)
     {
-        var (name, signer, selector) = (bundle["name"], bundle["signerName"], bundle["labelSelector"]);
+        var name = bundle["name"];
+        var signer = bundle["signerName"];
+        var selector = bundle["labelSelector"];
         if (name.IsPresent && signer.IsPresent)
             bundle.InvalidAsAWhole("only one of name and signerName may be used");
         else if (signer.IsPresent)

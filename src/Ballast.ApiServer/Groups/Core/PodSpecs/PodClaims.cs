@@ -16,7 +16,8 @@ internal sealed class PodClaims(Field claims)
         {
             if (claim["name"].Required())
                 claim["name"].DnsLabel();
-            var (existing, template) = (claim["resourceClaimName"], claim["resourceClaimTemplateName"]);
+            var existing = claim["resourceClaimName"];
+            var template = claim["resourceClaimTemplateName"];
             existing.DnsSubdomain();
             template.DnsSubdomain();
             if (existing.IsPresent && template.IsPresent)

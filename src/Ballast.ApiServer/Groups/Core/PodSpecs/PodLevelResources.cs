@@ -68,7 +68,8 @@ internal static class PodLevelResources
 
     private static void CheckRequestsCoverContainers(Field spec)
     {
-        var (own, needed) = (ResourceAmounts.Of(spec.Object!, "requests"), ResourceAmounts.OfPod(spec.Object!, "requests"));
+        var own = ResourceAmounts.Of(spec.Object!, "requests");
+        var needed = ResourceAmounts.OfPod(spec.Object!, "requests");
         foreach (var (name, request) in spec["resources"]["requests"].Entries)
         {
             if (needed.TryGetValue(name, out var sum) && own.GetValueOrDefault(name) < sum)

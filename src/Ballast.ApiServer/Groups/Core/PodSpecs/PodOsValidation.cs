@@ -25,7 +25,8 @@ internal static class PodOsValidation
     public static void CheckHostProcess(Field spec)
     {
         var ofPod = spec["securityContext"]["windowsOptions"]["hostProcess"];
-        var (all, onHost) = (0, 0);
+        var all = 0;
+        var onHost = 0;
         foreach (var context in ContainerContexts(spec))
         {
             var own = context["windowsOptions"]["hostProcess"];

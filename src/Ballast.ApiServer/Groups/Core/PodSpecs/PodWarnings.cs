@@ -147,7 +147,8 @@ internal static class PodWarnings
     {
         foreach (var (variable, _) in Repeated(container["env"].Items, v => v.Object.Text("name")))
         {
-            var (name, value) = (variable["name"].Text, variable["value"].Text);
+            var name = variable["name"].Text;
+            var value = variable["value"].Text;
             // PATH=$(PATH):/bin builds on the previous definition.
             if (value == $"$({name})" || !value.Contains($"$({name})", StringComparison.Ordinal))
                 yield return $"{variable.Path}: hides previous definition of \"{Escaped(name)}\", which may be dropped when using apply";

@@ -169,7 +169,8 @@ internal sealed class ClusterIPAllocator(IResourceCatalog catalog, Random random
     /// <summary>Yields each offset once: the dynamic band from a random start, wrapping around, then the static band.</summary>
     private IEnumerable<UInt128> Numbers(IPRange range)
     {
-        var (reserved, count) = (range.Reserved, range.Count);
+        var reserved = range.Reserved;
+        var count = range.Count;
         var open = count - reserved;
         var start = (UInt128)random.NextInt64((long)UInt128.Min(open, long.MaxValue));
         for (UInt128 i = 0; i < open; i++)

@@ -31,7 +31,9 @@ internal static class IPFamilies
 
     private static void Check(Field spec, string[] available)
     {
-        var (policy, families, addresses) = (spec["ipFamilyPolicy"], spec["ipFamilies"], spec["clusterIPs"]);
+        var policy = spec["ipFamilyPolicy"];
+        var families = spec["ipFamilies"];
+        var addresses = spec["clusterIPs"];
         if (policy.Text == "SingleStack" && (addresses.Items.Count() > 1 || families.Items.Count() > 1))
         {
             var what = addresses.Items.Count() > 1 ? "cluster IPs" : "IP families";

@@ -12,7 +12,9 @@ internal readonly struct IPRange
 
     private IPRange(UInt128 network, UInt128 size, AddressFamily family)
     {
-        (_network, _size, Family) = (network, size, family);
+        _network = network;
+        _size = size;
+        Family = family;
     }
 
     public AddressFamily Family { get; }

@@ -25,7 +25,8 @@ internal sealed class NodePortAllocator(IRawStore raw, PortRange range, Random r
     )
     {
         var (before, version) = await ReadAsync(cancel).ConfigureAwait(false);
-        var (taken, chosen) = (before, new List<int>());
+        var taken = before;
+        var chosen = new List<int>();
         foreach (var port in wanted)
         {
             if (!range.Contains(port) || IsTaken(taken, port))

@@ -20,7 +20,8 @@ internal sealed class ServiceAllocation(ClusterIPAllocator addresses, NodePortAl
         CancellationToken cancel
     )
     {
-        (document, old) = (document ?? [], old ?? []);
+        document = document ?? [];
+        old = old ?? [];
         List<WriteCondition?> changes = [];
         if (document.Count > 0 && document.NeedsClusterIp)
             await TakeAddressesAsync(document, old, changes, cancel).ConfigureAwait(false);

@@ -54,7 +54,9 @@ internal static class ServiceValidation
     private static void CheckPorts(Field spec, string type)
     {
         var several = spec["ports"].Items.Count() > 1;
-        var (names, numbers, nodePorts) = (new HashSet<string>(), new HashSet<string>(), new HashSet<string>());
+        var names = new HashSet<string>();
+        var numbers = new HashSet<string>();
+        var nodePorts = new HashSet<string>();
         foreach (var port in spec["ports"].Items)
         {
             if (several)
