@@ -12,11 +12,21 @@ public sealed class HandshakeLimiter(int permitLimit, TimeProvider time) : IDisp
     /// <summary>A client that is far away, or stalls, keeps others waiting no longer. Its handshake goes on.</summary>
     internal static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>
+    /// After a restart of all servers, every node connects at once. At the full rate, the handshakes would then starve the heartbeats of
+    /// the nodes that are connected already. So for this long after its start, a server runs only a quarter as many at a time.
+    /// </summary>
+    internal static readonly TimeSpan SlowStart = TimeSpan.FromMinutes(3);
+
+    private const int PermitsDuringSlowStart = 4;
+
+    private readonly long _startedAt = time.GetTimestamp();
+
     private readonly ConcurrencyLimiter _permits = new(
         new()
         {
             PermitLimit = permitLimit,
-            QueueLimit = 100_000,
+            QueueLimit = 100_000 * PermitsDuringSlowStart,
             QueueProcessingOrder = QueueProcessingOrder.NewestFirst,
         }
     );
@@ -36,7 +46,9 @@ public sealed class HandshakeLimiter(int permitLimit, TimeProvider time) : IDisp
     internal async Task WaitAsync(ConnectionContext connection, CancellationToken timeout)
     {
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(timeout, connection.ConnectionClosed);
-        var permit = await _permits.AcquireAsync(1, gone.Token);
+        var isStarting = time.GetElapsedTime(_startedAt) < SlowStart;
+        var needed = isStarting ? Math.Min(PermitsDuringSlowStart, permitLimit) : 1;
+        var permit = await _permits.AcquireAsync(needed, gone.Token);
         if (!permit.IsAcquired)
             throw new OperationCanceledException("too many handshakes wait");
         var turn = new Turn();

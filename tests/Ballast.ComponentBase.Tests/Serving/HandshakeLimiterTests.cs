@@ -87,6 +87,21 @@ public sealed class HandshakeLimiterTests : IAsyncLifetime
         Assert.Equal(("ok", 1), (await patient, _begun));
     }
 
+    [Theory]
+    [InlineData(false, 6)]
+    [InlineData(true, 0)]
+    public async Task A_server_that_has_just_started_runs_a_quarter_as_many(bool isSlowStartOver, int waiting)
+    {
+        using var limiter = new HandshakeLimiter(8, _time);
+        if (isSlowStartOver)
+            _time.Advance(HandshakeLimiter.SlowStart);
+        await using var connection = new DefaultConnectionContext();
+
+        var handshakes = Enumerable.Range(0, 8).Select(_ => limiter.WaitAsync(connection, Cancel)).ToList();
+
+        Assert.Equal(waiting, handshakes.Count(handshake => !handshake.IsCompleted));
+    }
+
     private async Task StallAsync()
     {
         await using var connection = new DefaultConnectionContext();
