@@ -1,5 +1,4 @@
 using Ballast.Client;
-using k8s.Autorest;
 
 namespace Ballast.Admin;
 
@@ -13,7 +12,7 @@ public static class ApiFailures
         {
             return await work();
         }
-        catch (Exception refused) when (refused is HttpOperationException or HttpRequestException)
+        catch (Exception refused) when (refused.IsHttpFailure)
         {
             throw new ClusterException($"the API refused the request or did not answer: {refused.ApiMessage}")
             {

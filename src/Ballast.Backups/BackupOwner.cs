@@ -45,8 +45,8 @@ public sealed record BackupOwner(string? Uid, DateTimeOffset Created)
                 return Unknown;
             return await ReadAsync(etcd.KeyValues, ClusterEtcd.PrefixOf(controlPlane), either.Token);
         }
-        catch (Exception silent)
-            when (silent is EtcdException or ClusterException or OperationCanceledException && !cancel.IsCancellationRequested)
+        catch (Exception unavailable)
+            when (unavailable is EtcdException or ClusterException or OperationCanceledException && !cancel.IsCancellationRequested)
         {
             return Unknown;
         }

@@ -31,14 +31,7 @@ internal sealed class ScratchEtcd : IAsyncDisposable
     /// <summary>
     /// Runs etcd until it exits, receives TERM on standard input, or standard input closes, as it does when the other side dies.
     /// </summary>
-    private const string Guarded = """
-        exec 3<&0 >>etcd.log 2>&1
-        "$@" </dev/null 3<&- &
-        etcd=$!
-        { read -r how || how=KILL; kill -"$how" "$etcd"; } <&3 &
-        exec 3<&-
-        wait "$etcd"
-        """;
+    private static string Guarded => EmbeddedScript.Read(typeof(ScratchEtcd), "guard-etcd.sh");
 
     private readonly string _folder;
     private readonly TimeProvider _time;

@@ -68,6 +68,19 @@ public static class ExceptionExtensions
 {
     extension(Exception error)
     {
+        /// <summary>
+        /// The API has refused a request, or has not answered it. A connection that breaks in the middle of a response is a plain
+        /// <see cref="IOException"/>, so use <c>IsHttpFailure</c> around work that also touches files.
+        /// </summary>
+        public bool IsApiFailure => error.IsHttpFailure || error is IOException or TimeoutException;
+
+        /// <summary>The part of those failures that cannot have come from a file.</summary>
+        public bool IsHttpFailure => error is HttpOperationException or HttpRequestException;
+
+        /// <summary>For a request with a deadline of its own: it has failed or run out of time, and the caller has not cancelled.</summary>
+        public bool IsApiFailureOrDeadline(CancellationToken caller) =>
+            !caller.IsCancellationRequested && (error.IsApiFailure || error is OperationCanceledException);
+
         /// <summary>The server's message if it responded, otherwise the exception's, or its cause's where .NET names none.</summary>
         public string ApiMessage =>
             error switch

@@ -58,7 +58,7 @@ public sealed class ControllerSet(
 
     /// <summary>
     /// Runs every controller until cancelled; when it returns, none acts any more. The next call keeps the caches, but has new controllers:
-    /// the old ones would take the time in between for the nodes' silence.
+    /// the old ones would take the time in between for missed heartbeats.
     /// </summary>
     public async Task RunAsync(CancellationToken cancel)
     {

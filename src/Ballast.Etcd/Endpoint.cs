@@ -22,7 +22,7 @@ internal sealed class Endpoint : IDisposable
     private ulong _term;
     private int _outstanding;
     private volatile bool _failed;
-    private volatile bool _silent;
+    private volatile bool _isUnresponsive;
 
     public Endpoint(Uri address, EtcdOptions options, EtcdTransportSecurity? security)
     {
@@ -70,11 +70,11 @@ internal sealed class Endpoint : IDisposable
         set => _failed = value;
     }
 
-    /// <summary>Whether it is silent while others answer. All fail during an election, but this one is the last resort.</summary>
-    public bool Silent
+    /// <summary>Whether it does not answer while others do. All fail during an election, but this one is the last resort.</summary>
+    public bool IsUnresponsive
     {
-        get => _silent;
-        set => _silent = value;
+        get => _isUnresponsive;
+        set => _isUnresponsive = value;
     }
 
     /// <summary>The Raft term of its last answer; zero before the first.</summary>
@@ -90,7 +90,7 @@ internal sealed class Endpoint : IDisposable
     {
         using var call = new Maintenance.MaintenanceClient(Invoker).StatusAsync(new(), null, DateTime.UtcNow + timeout, cancel);
         var status = await call.ConfigureAwait(false);
-        Silent = false;
+        IsUnresponsive = false;
         Term = status.RaftTerm;
         return status;
     }

@@ -59,7 +59,7 @@ internal sealed class EndpointPool : IDisposable
         + (endpoint.Failed && endpoint.Term < Term ? 1L << 31 : 0)
         + (endpoint.Failed ? 1L << 32 : 0)
         + (tried.Contains(endpoint) ? 1L << 33 : 0)
-        + (endpoint.Silent ? 1L << 34 : 0);
+        + (endpoint.IsUnresponsive ? 1L << 34 : 0);
 
     public Endpoint At(Uri address) =>
         _endpoints.FirstOrDefault(e => e.Address == address)

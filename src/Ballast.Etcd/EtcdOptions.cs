@@ -41,7 +41,7 @@ public sealed record EtcdOptions(IReadOnlyList<Uri> Endpoints)
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a watch may be silent until it probes its member. After the same again, it moves to a prompt one.</summary>
+    /// <summary>How long a watch may be idle until it probes its member. After the same again, it moves to a prompt one.</summary>
     public TimeSpan WatchHeartbeat { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>

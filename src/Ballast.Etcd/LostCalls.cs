@@ -4,8 +4,8 @@ using Grpc.Core;
 namespace Ballast.Etcd;
 
 /// <summary>
-/// Finds out that a call will get no answer, long before its deadline: its member is silent while another one is prompt, or the leader that
-/// it was forwarded to has been replaced. A cluster that is merely slow shows neither sign. Safe for concurrent use.
+/// Finds out that a call will get no answer, long before its deadline: its member is unresponsive while another one is prompt, or the
+/// leader that it was forwarded to has been replaced. A cluster that is merely slow shows neither sign. Safe for concurrent use.
 /// </summary>
 internal sealed class LostCalls(EndpointPool pool, TimeProvider time)
 {
@@ -21,7 +21,7 @@ internal sealed class LostCalls(EndpointPool pool, TimeProvider time)
             if (answer.IsCompleted)
                 break;
             pool.Survey.Ask();
-            if (member.Silent)
+            if (member.IsUnresponsive)
                 throw new RpcException(new(StatusCode.Unavailable, "the member does not answer"));
             if (sentInTerm > 0 && pool.Term > sentInTerm)
                 throw new RpcException(new(StatusCode.Unavailable, "etcdserver: leader changed"));

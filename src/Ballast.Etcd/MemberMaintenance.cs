@@ -43,7 +43,7 @@ public sealed record EtcdAlarm(ulong MemberId, string Alarm);
 /// <summary>The hash of a member's keys up to a revision. Two are comparable only if they have the same compact revision.</summary>
 public readonly record struct EtcdHash(uint Hash, long CompactRevision);
 
-/// <param name="IsActive">Whether it is connected. etcd notices a silent link after 5 s.</param>
+/// <param name="IsActive">Whether it is connected. etcd notices a dead link after 5 s.</param>
 /// <param name="BytesSent">Written since the member started. The peer need not have received them.</param>
 public readonly record struct EtcdPeerLink(bool IsActive, double BytesSent);
 

@@ -4,14 +4,14 @@ using Grpc.Core;
 namespace Ballast.Etcd;
 
 /// <summary>
-/// Asks all members for their status while a call or a watch is late, and marks one as <see cref="Endpoint.Silent"/> that leaves its
-/// question unanswered while another is prompt. Safe for concurrent use.
+/// Asks all members for their status while a call or a watch is late, and marks one as <see cref="Endpoint.IsUnresponsive"/> that leaves
+/// its question unanswered while another is prompt. Safe for concurrent use.
 /// </summary>
 internal sealed class MemberSurvey(EndpointPool pool, TimeProvider time)
 {
     private const int PromptAnswers = 6;
 
-    private readonly AdaptiveTimeout _silence = new(TimeSpan.FromSeconds(1.5), time);
+    private readonly AdaptiveTimeout _timeout = new(TimeSpan.FromSeconds(1.5), time);
     private readonly Lock _gate = new(); // Guards the fields of the members.
     private readonly Member[] _members =
     [
@@ -33,8 +33,11 @@ internal sealed class MemberSurvey(EndpointPool pool, TimeProvider time)
             {
                 var waited = time.GetElapsedTime(member.AskedAt);
                 if (member.Answer is null || (member.Answer.IsCompleted && waited > Interval / 2))
-                    (member.AskedAt, member.Answer) = (time.GetTimestamp(), Task.Run(() => AskAsync(member)));
-                else if (!member.Answer.IsCompleted && waited >= _silence.Current && HasPromptPeer(member.Endpoint))
+                {
+                    member.AskedAt = time.GetTimestamp();
+                    member.Answer = Task.Run(() => AskAsync(member));
+                }
+                else if (!member.Answer.IsCompleted && waited >= _timeout.Current && HasPromptPeer(member.Endpoint))
                     GiveUp(member);
             }
         }
@@ -46,7 +49,7 @@ internal sealed class MemberSurvey(EndpointPool pool, TimeProvider time)
     private void GiveUp(Member member)
     {
         member.GivenUpAt ??= time.GetTimestamp();
-        member.Endpoint.Silent = true;
+        member.Endpoint.IsUnresponsive = true;
         pool.ReportFailure(member.Endpoint);
     }
 
@@ -63,9 +66,9 @@ internal sealed class MemberSurvey(EndpointPool pool, TimeProvider time)
                 if (status.Leader != 0 && status.RaftTerm > pool.Term)
                     pool.Term = status.RaftTerm;
                 if (member.GivenUpAt is { } verdict)
-                    _silence.CameBack(verdict);
+                    _timeout.CameBack(verdict);
                 member.GivenUpAt = null;
-                member.Endpoint.Silent = false;
+                member.Endpoint.IsUnresponsive = false;
             }
         }
         catch (RpcException)

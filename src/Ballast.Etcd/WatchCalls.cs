@@ -107,7 +107,7 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
         public async Task<EtcdEventBatch?> ReadAsync(long mostBytes)
         {
             long bytes = 0;
-            // Time the reader spent on the last batch does not count as member silence.
+            // Time the reader spent on the last batch does not count against the member.
             Volatile.Write(ref _lastHeard, _time.GetTimestamp());
             try
             {
@@ -148,7 +148,7 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
         }
 
         /// <summary>
-        /// Starts the watch, then probes the member whenever it has been silent for a while: HTTP/2 pings alone would take etcd's minimum
+        /// Starts the watch, then probes the member whenever it has been idle for a while: HTTP/2 pings alone would take etcd's minimum
         /// of 5 s to find a member that hangs. Ends the stream when that member is left behind.
         /// </summary>
         private async Task BeatAsync(WatchRequest create)
@@ -179,7 +179,7 @@ internal sealed class WatchCalls(EndpointPool pool, EtcdOptions options, TimePro
         }
 
         /// <summary>
-        /// Waits until the member is heard again, or has been silent for a whole heartbeat while another is prompt. Without such a one,
+        /// Waits until the member is heard again, or has not answered for a whole heartbeat while another is prompt. Without such a one,
         /// a new watch would only start over.
         /// </summary>
         private async Task<bool> IsLeftBehindAsync(long heard)

@@ -92,7 +92,7 @@ internal sealed class PodStatusWriter(ApiClient client, TimeProvider time, ILogg
         {
             // Deleted, or recreated under its name: there is nothing to say about it any more.
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException)
+        catch (Exception e) when (e.IsApiFailure)
         {
             log.LogWarning("Error updating the status of pod {Pod}: {Message}", pod, e.ApiMessage);
             return false;

@@ -204,8 +204,7 @@ internal sealed class SchedulingLoop(
             if (!await IsBoundByExtenderAsync(pod, node, both.Token))
                 await profile.RunBindAsync(pod, node, both.Token);
         }
-        catch (Exception e)
-            when (e is HttpOperationException or HttpRequestException or IOException or ExtenderException or OperationCanceledException)
+        catch (Exception e) when (e.IsApiFailure || e is ExtenderException or OperationCanceledException)
         {
             if (!await WasBoundAfterAllAsync(pod, node, e, cancel))
             {
@@ -258,7 +257,7 @@ internal sealed class SchedulingLoop(
                 && now.Metadata.Uid == pod.Uid
                 && now.Spec.NodeName == node;
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception e) when (e.IsApiFailure || e is OperationCanceledException)
         {
             log.LogWarning("Could not find out whether pod {Pod} was bound: {Message}", pod, e.ApiMessage);
             return false;

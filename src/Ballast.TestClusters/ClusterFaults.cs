@@ -90,8 +90,8 @@ public sealed class ClusterFaults
         );
 
     /// <summary>
-    /// Silences a node, as a power cut does. As in every cluster, it is not ready 50 s later, and its pods are evicted 5 minutes later,
-    /// unless all nodes are down. <see cref="AdvanceClockAsync"/> shortens both waits.
+    /// Stops a node's heartbeats, as a power cut does. As in every cluster, it is not ready 50 s later, and its pods are evicted 5 minutes
+    /// later, unless all nodes are down. <see cref="AdvanceClockAsync"/> shortens both waits.
     /// </summary>
     /// <param name="name">One of <see cref="TestCluster.Nodes"/>.</param>
     /// <param name="cancel">Ends the wait.</param>

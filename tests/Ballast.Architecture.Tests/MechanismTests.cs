@@ -19,6 +19,16 @@ public sealed class MechanismTests
             select $"{project.Name}/{source.Path} has \"{match.Value}\": use Ballast.ComponentBase/{homes[0]}"
         );
 
+    [Fact]
+    public void Only_the_client_lists_the_exceptions_of_a_failed_request() =>
+        Repository.AssertNone(
+            from project in Repository.Projects("src")
+            from source in project.Sources
+            where source.Path != "ApiErrors.cs"
+            where Regex.IsMatch(source.Text, @"Http(Operation|Request)Exception(\s+or \w+)*\s+or Http(Operation|Request)Exception")
+            select $"{project.Name}/{source.Path} lists HTTP exceptions: use IsApiFailure or IsHttpFailure of Ballast.Client"
+        );
+
     /// <summary>A port is free again once its listener has closed, and any outgoing connection may take it.</summary>
     [Fact]
     public void No_test_finds_a_port_by_closing_a_listener() =>

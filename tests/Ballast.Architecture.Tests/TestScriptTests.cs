@@ -60,7 +60,8 @@ public sealed class TestScriptTests
 
         var ran = RunsIn(output);
         Assert.Equal((runs, 0), (string.Join(' ', ran), code));
-        Assert.Equal(ran.Contains("Etcd") ? "etcd-client etcd-server" : "", Regex.Match(output, "install-packages (.*)").Groups[1].Value);
+        var installed = Regex.Match(output, "install-packages (.*)").Groups[1].Value;
+        Assert.Equal(ran.Contains("Etcd") ? "etcd-client etcd-server shellcheck" : "shellcheck", installed);
         string[] all = ["Architecture", "Cel", "Etcd", "Samples"];
         Assert.Contains($"Left out: {string.Join(", ", all.Except(ran))}.", output, StringComparison.Ordinal);
     }

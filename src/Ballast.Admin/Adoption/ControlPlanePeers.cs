@@ -102,7 +102,7 @@ internal sealed class ControlPlanePeers(Host host, ClusterConfiguration cluster,
             using var all = ClusterEtcd.Connect(await MemberUrlsAsync(cancel), host.Paths, time);
             return await new EtcdMembership(all, time).ListAsync(cancel);
         }
-        catch (EtcdException silent) when (silent.Error == EtcdError.Unavailable)
+        catch (EtcdException unavailable) when (unavailable.Error == EtcdError.Unavailable)
         {
             return [];
         }

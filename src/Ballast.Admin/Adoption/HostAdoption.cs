@@ -5,7 +5,6 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Rollouts;
 using Ballast.Admin.Setup;
 using Ballast.Client;
-using k8s.Autorest;
 
 namespace Ballast.Admin.Adoption;
 
@@ -196,9 +195,7 @@ public sealed class HostAdoption(string program, IComponentChecks checks, ISteps
             await change.ToBallastAsync(cancel);
         }
         catch (Exception failed)
-            when (failed is ClusterException or IOException or HttpRequestException or HttpOperationException
-                && !cancel.IsCancellationRequested
-            )
+            when (!cancel.IsCancellationRequested && (failed.IsHttpFailure || failed is ClusterException or IOException))
         {
             steps.Warn($"{failed.ApiMessage}: giving {record.Node} back");
             await change.ToKubeadmAsync(cancel);

@@ -11,7 +11,6 @@ using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Processes;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Admin.Adoption;
@@ -208,14 +207,12 @@ internal sealed class HostSwitch(HostPaths paths, AdoptionRecord record, TimeSpa
         using var http = Readyz.TrustingClient(paths.Pki("ca.crt"));
         using var api = ClientFactory.Create(paths.Kubeconfig("kubelet.conf"), "ballast");
         var poll = new Poll(PollEvery, timeout, time);
-        while (await ProblemAsync() is { } problem)
-        {
-            if (!await poll.NextAsync(cancel))
-                throw new ClusterException($"kubeadm's files are back, but {problem} {poll.Within}")
-                {
-                    Hint = "see journalctl -u kubelet; then run ballast adopt --undo again",
-                };
-        }
+        var problem = await poll.UntilHealthyAsync(ProblemAsync, cancel);
+        if (problem is not null)
+            throw new ClusterException($"kubeadm's files are back, but {problem} {poll.Within}")
+            {
+                Hint = "see journalctl -u kubelet; then run ballast adopt --undo again",
+            };
         return "";
 
         async Task<string?> ProblemAsync()
@@ -230,12 +227,9 @@ internal sealed class HostSwitch(HostPaths paths, AdoptionRecord record, TimeSpa
                     ? null
                     : "the node was not Ready";
             }
-            catch (Exception silent)
-                when (silent is HttpRequestException or HttpOperationException or IOException or OperationCanceledException
-                    && !cancel.IsCancellationRequested
-                )
+            catch (Exception unavailable) when (unavailable.IsApiFailureOrDeadline(cancel))
             {
-                return $"the API could not be asked ({silent.ApiMessage})";
+                return $"the API could not be asked ({unavailable.ApiMessage})";
             }
         }
     }

@@ -60,10 +60,10 @@ public sealed class HostBird(HostPaths paths)
                 if (!await poll.NextAsync(cancel))
                     return sessions;
             }
-            catch (IOException silent)
+            catch (IOException unavailable)
             {
                 if (!await poll.NextAsync(cancel))
-                    throw new ClusterException(silent.Message) { Hint = $"see its log below {paths.Logs}/pods" };
+                    throw new ClusterException(unavailable.Message) { Hint = $"see its log below {paths.Logs}/pods" };
             }
         }
     }

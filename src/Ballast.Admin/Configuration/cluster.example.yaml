@@ -61,7 +61,7 @@ virtualAddress: 10.0.0.10
 #   enabled: true
 #   pool: [10.0.0.200-10.0.0.220]
 
-## A virtual address moves after 700ms of silence. Allow more if your virtual machines pause, as at a snapshot.
+## A virtual address moves after 700ms without a heartbeat. Allow more if your virtual machines pause, as at a snapshot.
 # virtualAddressGracePeriod: 3s
 
 ## The stateless pods of a node that nobody reaches are replaced within seconds. A cluster of an earlier release has to be told.

@@ -70,7 +70,7 @@ public static class ClusterEtcd
             : null;
 
     /// <summary>The client URLs that the control planes' etcd pods carry. A member whose host is still joining may be missing.</summary>
-    /// <remarks>A worker can forge such pods, and each silent URL costs a timeout. It cannot give its node a role.</remarks>
+    /// <remarks>A worker can forge such pods, and each dead URL costs a timeout. It cannot give its node a role.</remarks>
     /// <param name="api">Any administrator's client.</param>
     /// <param name="except">A host whose member is excluded.</param>
     public static async Task<IReadOnlyList<Uri>> MembersOfAsync(ApiClient api, string except, CancellationToken cancel)

@@ -28,7 +28,7 @@ public sealed record EtcdHistory(ulong Cluster, ulong Leader, long Revision, IRe
         }
         catch (EtcdException)
         {
-            return null; // A silent member is reported as such, and is evidence of nothing.
+            return null; // An unresponsive member is reported as such, and is evidence of nothing.
         }
     }
 

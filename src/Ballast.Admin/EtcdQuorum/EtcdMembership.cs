@@ -195,7 +195,7 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
 
     private async Task<MemberStatus> StatusAsync(EtcdMember member, CancellationToken cancel)
     {
-        var silent = new MemberStatus(
+        var unavailable = new MemberStatus(
             Text(member.Id),
             member.Name,
             member.PeerUrls is [var peer, ..] ? peer : "",
@@ -209,16 +209,16 @@ public sealed class EtcdMembership(EtcdClient etcd, TimeProvider time)
             0,
             "it has never started"
         );
-        if (silent.ClientUrl.Length == 0)
-            return silent;
+        if (unavailable.ClientUrl.Length == 0)
+            return unavailable;
         try
         {
-            return With(silent, await etcd.Maintenance.StatusAsync(new Uri(silent.ClientUrl), cancel));
+            return With(unavailable, await etcd.Maintenance.StatusAsync(new Uri(unavailable.ClientUrl), cancel));
         }
         // An address unknown to the client belongs to a member that has just joined.
         catch (Exception failed) when (failed is EtcdException or Grpc.Core.RpcException or ArgumentException)
         {
-            return silent with { Error = failed.Message };
+            return unavailable with { Error = failed.Message };
         }
     }
 

@@ -42,8 +42,8 @@ public sealed record MemberStatus(
     /// <param name="which">The members that must be healthy.</param>
     public static string? Problem(IReadOnlyList<MemberStatus> members, Func<MemberStatus, bool> which)
     {
-        if (members.FirstOrDefault(m => which(m) && !m.Healthy) is { } ill)
-            return $"the etcd member {ill.Called} is not healthy: {ill.Error}";
+        if (members.FirstOrDefault(m => which(m) && !m.Healthy) is { } unhealthy)
+            return $"the etcd member {unhealthy.Called} is not healthy: {unhealthy.Error}";
         var newest = members.Max(m => m.Revision);
         return members.FirstOrDefault(m => which(m) && newest - m.Revision > MostRevisionsBehind) is { } late
             ? $"the etcd member {late.Called} is {newest - late.Revision} revisions behind"

@@ -91,7 +91,7 @@ internal sealed class MemberUpgrade(Func<EtcdClient> connect, Host host, TimePro
         {
             return await new EtcdMembership(etcd, time).ListAsync(cancel);
         }
-        catch (EtcdException silent) when (silent.Error == EtcdError.Unavailable)
+        catch (EtcdException unavailable) when (unavailable.Error == EtcdError.Unavailable)
         {
             return [];
         }

@@ -8,7 +8,7 @@ public sealed record QuorumSize(int Voters, int Healthy)
     /// <summary>Voters that could not be queried in time, so their health is unknown.</summary>
     public int Unknown { get; init; }
 
-    /// <summary>Some voters answer, and none of them sees a leader. Silent ones that were only slow would have elected one.</summary>
+    /// <summary>Some voters answer, and none of them sees a leader. Others that were only slow would have elected one.</summary>
     public bool IsLeaderless { get; init; }
 
     /// <summary>How many have to agree to a write.</summary>

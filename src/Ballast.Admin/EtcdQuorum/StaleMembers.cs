@@ -12,7 +12,7 @@ internal sealed class StaleMembers(EtcdClient etcd, ISteps steps, TimeProvider t
 
     private readonly EtcdMembership _membership = new(etcd, time);
 
-    /// <summary>How long a member is watched. etcd notices a silent link after 5 s, and a new member starts in less.</summary>
+    /// <summary>How long a member is watched. etcd notices a dead link after 5 s, and a new member starts in less.</summary>
     public TimeSpan Watched { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>Removes a member whose data is gone. It must not vote again: it has forgotten what it promised.</summary>
@@ -53,7 +53,7 @@ internal sealed class StaleMembers(EtcdClient etcd, ISteps steps, TimeProvider t
                 {
                     Hint = $"run its join again on its host, or give it up on a control plane: ballast etcd member remove {learner.Id}",
                 };
-            await new SilentMember(etcd, steps, time).WaitUntilRemovableAsync(learner.Id, cancel);
+            await new UnresponsiveMember(etcd, steps, time).WaitUntilRemovableAsync(learner.Id, cancel);
             await _membership.RemoveAsync(learner.Id, cancel);
             steps.Warn($"removed the etcd learner {learner.Called} ({learner.Id}): its join was not finished, and it does not run");
         }

@@ -7,29 +7,10 @@ namespace Ballast.Admin.Hosts;
 /// <summary>Finds out whether this machine can run containers by trying it, and installs what they need.</summary>
 public sealed class ContainerSupport(ISteps steps, string? archives = null)
 {
-    private const string MountAnOverlay = """
-        probe=$(mktemp -d -p "$1")
-        trap 'rm -rf "$probe"' EXIT
-        cd "$probe"
-        mkdir lower upper work merged
-        unshare --mount sh -c 'mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work overlay merged && touch merged/file'
-        """;
+    private static string MountAnOverlay => EmbeddedScript.Read(typeof(ContainerSupport), "mount-an-overlay.sh");
 
     /// <summary>Its root has only the machine's programs: runc may take copies of the cgroup mounts for the real ones.</summary>
-    private const string RunAContainer = """
-        probe=$(mktemp -d)
-        trap 'rmdir "$probe/rootfs" && rm -rf "$probe"' EXIT
-        cd "$probe"
-        mkdir rootfs
-        "$1" spec
-        sed -i 's/"terminal": true/"terminal": false/; s/"sh"/"true"/; s|"linux": {|&"cgroupsPath": "/ballast-probe-'$$'",|' config.json
-        unshare --mount sh -ec '
-          mount -t tmpfs tmpfs rootfs
-          for folder in bin lib lib64 usr; do
-            [ ! -d /$folder ] || { mkdir rootfs/$folder; mount --rbind /$folder rootfs/$folder; }
-          done
-          "$0" --root state run probe' "$1" </dev/null
-        """;
+    private static string RunAContainer => EmbeddedScript.Read(typeof(ContainerSupport), "run-a-container.sh");
 
     private const string TranslateAddresses = """
         unshare --net "$1" 'add table ip t; add chain ip t c { type nat hook postrouting priority 100; }; add rule ip t c masquerade'

@@ -148,67 +148,57 @@ public sealed record Daemon(string Name, IReadOnlyList<string> Command)
         if (Definition is not null)
             return Definition;
         var log = paths.DaemonLog(Name);
-        return $"""
-            #!/bin/sh
-            # Keeps {Name} running until it is told to stop (SIGTERM). Written by ballast.
-            exec </dev/null >>{Quote(log)} 2>&1
-            # A shell exits when it cannot fork. This one then starts over, after a pause for which bash needs no process.
-            start_over() {"{"} exec bash -c 'read -rt 1 <>/dev/ptmx; exec sh "$0"' {Quote(paths.Supervisor(Name))}; {"}"}
-            {Renewal(paths)}
-            trap '[ -z "$renewal" ] || {"{"} kill -KILL "$renewal"; wait "$renewal"; {"}"} 2>/dev/null; [ -n "$stop" ] || start_over' EXIT
-            trap 'stop=1; [ -z "$child" ] || kill -TERM "$child" 2>/dev/null' TERM INT
-            trap '' HUP
-            {CpuPolicy(paths)}
-            {(Name == "kubelet" ? StartRenewal : "")}
-            while [ -z "$stop" ]; do
-              # A daemon writes little; what it wrote before the last start is kept once.
-              [ "$(stat -c %s {Quote(log)})" -lt 10485760 ] || {"{"} mv {Quote(log)} {Quote(log + ".1")}; exec >>{Quote(log)} 2>&1; {"}"}
-              {string.Join(" \\\n    ", Started.Select(Quote))} &
-              child=$!
-              while kill -0 "$child" 2>/dev/null; do wait "$child"; code=$?; done
-              child=
-              {Rejoin(paths)}
-              [ -n "$stop" ] || sleep 0.5
-            done
-
-            """;
+        var script = EmbeddedScript.Read(
+            typeof(Daemon),
+            "supervise-daemon.sh",
+            new()
+            {
+                ["name"] = Name,
+                ["log"] = Quote(log),
+                ["old_log"] = Quote(log + ".1"),
+                ["self"] = Quote(paths.Supervisor(Name)),
+                ["renewal"] = Renewal(paths),
+                ["cpu_policy"] = CpuPolicy(paths),
+                ["start_renewal"] = Name == "kubelet" ? StartRenewal : "",
+                ["command"] = string.Join(" \\\n    ", Started.Select(Quote)),
+                ["rejoin"] = Rejoin(paths),
+            }
+        );
+        return script + "\n";
     }
 
     /// <summary>Processes that interrupt each other less start sooner. Containers would inherit the policy from containerd.</summary>
     private string CpuPolicy(HostPaths paths) => paths.Root == "/" || Name == "containerd" ? "" : "chrt --batch --pid 0 $$ 2>/dev/null";
 
     /// <summary>A kubelet that cannot listen exits with 1. In the background, because <c>rejoin</c> replaces this script.</summary>
-    private string Rejoin(HostPaths paths) =>
-        Name != "kubelet"
-            ? ""
-            : $"""
-                if [ "$code" = 1 ] && ! kill -0 "$rejoin" 2>/dev/null; then
-                    {Quote(Command[0])} rejoin --if-moved --root-dir {Quote(paths.Root)} &
-                    rejoin=$!
-                  fi
-                """;
+    private string Rejoin(HostPaths paths)
+    {
+        if (Name != "kubelet")
+            return "";
+        return EmbeddedScript.Read(
+            typeof(Daemon),
+            "rejoin-if-moved.sh",
+            new() { ["program"] = Quote(Command[0]), ["root"] = Quote(paths.Root) }
+        );
+    }
 
     /// <summary>Only the kubelet's hosts have CAs' keys.</summary>
-    private string Renewal(HostPaths paths) =>
-        Name != "kubelet"
-            ? ""
-            : $"""
-                # Twice a day, hosts with a CA key renew the certificates that are due. This loop ends when the script does.
-                renew() {"{"}
-                  trap '! kill -0 "$RENEWAL_OF" 2>/dev/null || start_over' EXIT
-                  ticks=0
-                  while sleep 30 && kill -0 "$RENEWAL_OF" 2>/dev/null; do
-                    if [ $((ticks % 1440)) = 0 ] && {"{"} [ -e {Quote(paths.Pki("ca.key"))} ] || [ -e {Quote(
-                    paths.Pki("etcd/ca.key")
-                )} ]; {"}"}; then
-                      {Quote(Command[0])} certs renew all --due --root-dir {Quote(paths.Root)}
-                    fi
-                    ticks=$((ticks + 1))
-                  done
-                  exit
-                {"}"}
-                [ -z "$RENEWAL_OF" ] || renew
-                """;
+    private string Renewal(HostPaths paths)
+    {
+        if (Name != "kubelet")
+            return "";
+        return EmbeddedScript.Read(
+            typeof(Daemon),
+            "renew-certificates.sh",
+            new()
+            {
+                ["ca_key"] = Quote(paths.Pki("ca.key")),
+                ["etcd_ca_key"] = Quote(paths.Pki("etcd/ca.key")),
+                ["program"] = Quote(Command[0]),
+                ["root"] = Quote(paths.Root),
+            }
+        );
+    }
 
     private static string Quote(string word) => $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

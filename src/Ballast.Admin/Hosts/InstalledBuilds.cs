@@ -10,25 +10,10 @@ public sealed class InstalledBuilds(HostPaths paths)
     public const string Folder = "/opt/ballast";
 
     /// <summary>Says "unused" if no file, link, process or package has anything to do with the folder.</summary>
-    private const string Usage = """
-        build=$1/; cd "$2" || exit
-        grep -RqsF -D skip "$1" etc/kubernetes etc/systemd/system etc/cron* etc/keepalived var/spool/cron usr/local/lib/ballast && exit
-        grep -qsF "$build" /proc/[0-9]*/maps && exit
-        find usr/bin usr/local/bin usr/local/sbin etc/alternatives opt/ballast -maxdepth 1 -type l -exec readlink -f {} + |
-          sed 's|$|/|' | grep -qF "$build" && exit
-        { dpkg-query --search "${build}ballast" || rpm -qf "${build}ballast"; } >/dev/null && exit
-        echo unused
-        """;
+    private static string Usage => EmbeddedScript.Read(typeof(InstalledBuilds), "build-usage.sh");
 
     /// <summary>Renamed first, so that half a build never counts as installed. The next upload clears away what a crash leaves.</summary>
-    private const string Removal = """
-        set -e
-        [ ! -x "$1/register" ] || "$1/register" --remove
-        gone=$(mktemp -d "$(dirname "$1")/.upload-XXXXXXXX")
-        mv "$1" "$gone"
-        sync "$(dirname "$1")"
-        rm -rf "$gone"
-        """;
+    private static string Removal => EmbeddedScript.Read(typeof(InstalledBuilds), "remove-build.sh");
 
     /// <summary>It names the build of a rollback, which is therefore in use.</summary>
     private string Previous => Path.Combine(paths.Settings, "previous-program");

@@ -14,7 +14,7 @@ public static class ListeningPort
     public static async Task<bool> AnswersAsync(IPAddress address, int port, CancellationToken cancel) =>
         await ConnectAsync(address, port, cancel) == SocketError.Success;
 
-    /// <summary>Only this shows that nothing listens. Silence may be a lost packet.</summary>
+    /// <summary>Only this shows that nothing listens. A timeout may be a lost packet.</summary>
     internal static async Task<bool> RefusesAsync(IPAddress address, int port, CancellationToken cancel) =>
         await ConnectAsync(address, port, cancel) == SocketError.ConnectionRefused;
 

@@ -21,20 +21,24 @@ public static class Readyz
         AnswersAsync(http, new Uri($"https://{address.WithPort(6443)}/readyz"), cancel);
 
     /// <summary>Whether the given URL responds successfully.</summary>
-    public static async Task<bool> AnswersAsync(HttpClient http, Uri readyz, CancellationToken cancel)
+    public static async Task<bool> AnswersAsync(HttpClient http, Uri readyz, CancellationToken cancel) =>
+        await ProblemAsync(http, readyz, cancel) is null;
+
+    /// <summary>Why the given URL does not respond successfully; null if it does.</summary>
+    public static async Task<string?> ProblemAsync(HttpClient http, Uri readyz, CancellationToken cancel)
     {
         try
         {
             using var answer = await http.GetAsync(readyz, cancel);
-            return answer.IsSuccessStatusCode;
+            return answer.IsSuccessStatusCode ? null : $"/readyz answers {(int)answer.StatusCode}";
         }
-        catch (HttpRequestException)
+        catch (HttpRequestException unreachable)
         {
-            return false;
+            return unreachable.InnerException?.Message ?? unreachable.Message;
         }
         catch (TaskCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return false;
+            return $"it did not answer within {http.Timeout.TotalSeconds} s";
         }
     }
 }

@@ -49,9 +49,9 @@ internal sealed class DeferralReports(Func<ApiClient> connect, string host, Time
             using var api = connect();
             await JobGate.AskAsync(token => ChangeInAsync(api, token), time, cancel);
         }
-        catch (JobDeferredException silent)
+        catch (JobDeferredException unavailable)
         {
-            logger.LogWarning("Failed to report whether {Job} is put off: {Reason}", kind, silent.Message);
+            logger.LogWarning("Failed to report whether {Job} is put off: {Reason}", kind, unavailable.Message);
         }
 
         async Task<bool> ChangeInAsync(ApiClient api, CancellationToken token)

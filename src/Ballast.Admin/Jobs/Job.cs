@@ -11,7 +11,9 @@ public sealed record Job(string Kind, TimeSpan Limit)
     public const string Proof = "BackupProof";
     public const string VolumePrune = "VolumeBackupPrune";
 
-    /// <summary>It matters most in an ill cluster. Only a full disk puts it off, and it goes on without a turn if it gets none.</summary>
+    /// <summary>
+    /// It matters most in an unhealthy cluster. Only a full disk puts it off, and it goes on without a turn if it gets none.
+    /// </summary>
     public bool IsEssential { get; init; }
 
     /// <summary>In bytes, with the processes that it starts.</summary>

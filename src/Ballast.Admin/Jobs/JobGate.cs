@@ -89,7 +89,7 @@ public sealed class JobGate(Func<ApiClient> connect, string host, TimeProvider t
             // As after a restore of a snapshot from before the gate.
             throw new JobDeferredException("the Role kube-system/ballast:jobs is missing", "ballast etcd snapshot schedule --key FILE");
         }
-        catch (Exception failed) when (failed is HttpOperationException or HttpRequestException or IOException or EtcdException)
+        catch (Exception failed) when (failed.IsApiFailure || failed is EtcdException)
         {
             cancel.ThrowIfCancellationRequested();
             throw new JobDeferredException($"the cluster cannot be asked: {failed.ApiMessage}", "ballast status");

@@ -30,9 +30,9 @@ internal sealed class CheckEtcdPhase : IPhase
             await JoinCheck.RunAsync(etcd, context.Host, context.Time, cancel);
             return "";
         }
-        catch (EtcdException silent)
+        catch (EtcdException unavailable)
         {
-            throw new ClusterException($"no etcd member answers this host: {silent.Message}")
+            throw new ClusterException($"no etcd member answers this host: {unavailable.Message}")
             {
                 Hint = "hosts with etcd must reach each other's ports 2379 and 2380",
             };

@@ -1,7 +1,6 @@
 using Ballast.Admin.Hosts;
 using Ballast.Client;
 using Ballast.ComponentBase.Commands;
-using k8s.Autorest;
 
 namespace Ballast.Admin.Phases;
 
@@ -144,7 +143,7 @@ public static class HostPhases
                 if (phase is KubeletStartPhase && context.Neighbours is null)
                     kubelet = new(context.Paths, "kubelet", context.Time);
             }
-            catch (Exception refused) when (refused is HttpOperationException or HttpRequestException)
+            catch (Exception refused) when (refused.IsHttpFailure)
             {
                 throw new ClusterException(
                     $"phase {phase.Name}: {context.Cluster.Server} refused the request or did not answer: {refused.ApiMessage}"

@@ -287,18 +287,9 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         }
     }
 
-    /// <summary>Refused, cut off, or silent for too long; a load balancer with no server behind it may do any of these.</summary>
+    /// <summary>Refused, cut off, or timed out; a load balancer with no server behind it may do any of these.</summary>
     private static bool IsUnreachable(Exception e, CancellationToken cancel) =>
-        !cancel.IsCancellationRequested
-        && (
-            e
-            is HttpRequestException
-                or HttpOperationException
-                or IOException
-                or EtcdException
-                or OperationCanceledException
-                or TimeoutException
-        );
+        e.IsApiFailureOrDeadline(cancel) || (e is EtcdException && !cancel.IsCancellationRequested);
 
     private string DeleteFiles()
     {

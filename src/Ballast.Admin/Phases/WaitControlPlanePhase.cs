@@ -32,37 +32,19 @@ public sealed class WaitControlPlanePhase : IPhase
                 $"check the log of the load balancer, which holds the virtual address, below {context.Paths.Logs}/pods"
             );
         // A caller that provisions all hosts waits for the endpoint once.
-        if (context.Neighbours is null && await ProblemAsync(http, context.Cluster.Server, cancel) is { Length: > 0 } silence)
+        if (context.Neighbours is null && await ProblemAsync(context.Cluster.Server) is { } reason)
             context.Steps.Warn(
-                $"{context.Cluster.Server} does not lead to the API yet ({silence}): admin.conf and join work once it forwards to {local}"
+                $"{context.Cluster.Server} does not lead to the API yet ({reason}): admin.conf and join work once it forwards to {local}"
             );
         return local;
 
         async Task ReadyAsync(string server, string hint)
         {
-            string problem;
-            while ((problem = await ProblemAsync(http, server, cancel)).Length > 0)
-            {
-                if (!await poll.NextAsync(cancel))
-                    throw new ClusterException($"{server}/readyz did not answer {poll.Within}: {problem}") { Hint = hint };
-            }
+            var problem = await poll.UntilHealthyAsync(() => ProblemAsync(server), cancel);
+            if (problem is not null)
+                throw new ClusterException($"{server}/readyz did not answer {poll.Within}: {problem}") { Hint = hint };
         }
-    }
 
-    private static async Task<string> ProblemAsync(HttpClient http, string server, CancellationToken cancel)
-    {
-        try
-        {
-            using var answer = await http.GetAsync(new Uri($"{server}/readyz"), cancel);
-            return answer.IsSuccessStatusCode ? "" : $"it answered {(int)answer.StatusCode}";
-        }
-        catch (HttpRequestException unreachable)
-        {
-            return unreachable.InnerException?.Message ?? unreachable.Message;
-        }
-        catch (TaskCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            return "it did not answer within 2 s";
-        }
+        Task<string?> ProblemAsync(string server) => Readyz.ProblemAsync(http, new Uri($"{server}/readyz"), cancel);
     }
 }

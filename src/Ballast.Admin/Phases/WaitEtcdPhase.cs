@@ -19,11 +19,11 @@ public sealed class WaitEtcdPhase : IPhase
         using var etcd = ClusterEtcd.Connect([context.Host], context.Time);
         var poll = new Poll(PollEvery, context.Timeout, context.Time);
         var url = ClusterEtcd.ClientUrlOf(context.Host);
-        return await poll.UntilAsync(async () => await EtcdMembership.AskAsync(etcd, url, cancel) is { Leader: not 0 }, cancel)
-            ? url.OriginalString
-            : throw new ClusterException($"the etcd of {context.Host.Name} has no leader {poll.Within}")
-            {
-                Hint = $"check its log below {context.Paths.Logs}/pods, and {context.Paths.LogHint("kubelet")}",
-            };
+        if (await poll.UntilAsync(async () => await EtcdMembership.AskAsync(etcd, url, cancel) is { Leader: not 0 }, cancel))
+            return url.OriginalString;
+        throw new ClusterException($"the etcd of {context.Host.Name} has no leader {poll.Within}")
+        {
+            Hint = $"check its log below {context.Paths.Logs}/pods, and {context.Paths.LogHint("kubelet")}",
+        };
     }
 }

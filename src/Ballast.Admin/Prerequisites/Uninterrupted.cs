@@ -6,10 +6,7 @@ namespace Ballast.Admin.Prerequisites;
 internal static class Uninterrupted
 {
     /// <summary>The shell holds the output until the end, because a write to a reader that has died would kill the program.</summary>
-    private const string Script = """
-        { errors=$( { output=$("$@" 3>&-); code=$?; $BALLAST_AFTERWARDS >/dev/null || code=1; printf '%s\n' "$output" >&3; exit $code; } 2>&1 ); } 3>&1
-        code=$?; printf %s "$errors" >&2; exit $code
-        """;
+    private static string Script => EmbeddedScript.Read(typeof(Uninterrupted), "uninterrupted.sh");
 
     /// <summary>The same command, out of reach of Ctrl+C, of this process's death, and of what logind does when a session ends.</summary>
     /// <param name="afterwards">A command of plain words that follows it, whatever its outcome.</param>

@@ -135,7 +135,7 @@ public sealed class ChangeLock
             await _lock.GetAsync(both.Token);
             return true;
         }
-        catch (Exception silent) when (IsSilence(silent) && !cancel.IsCancellationRequested)
+        catch (Exception unavailable) when (unavailable.IsApiFailureOrDeadline(cancel))
         {
             return false;
         }
@@ -223,7 +223,7 @@ public sealed class ChangeLock
                 {
                     await WriteAsync(_mine with { RenewTime = _time.GetUtcNow() }, over);
                 }
-                catch (Exception silent) when (IsSilence(silent) && !over.IsCancellationRequested)
+                catch (Exception unavailable) when (unavailable.IsApiFailureOrDeadline(over))
                 {
                     // Retry at the next renewal, unless someone takes the lock first.
                 }
@@ -245,7 +245,7 @@ public sealed class ChangeLock
         {
             await WriteAsync(_mine with { HolderIdentity = "", LeaseDurationSeconds = 1, RenewTime = _time.GetUtcNow() }, limit.Token);
         }
-        catch (Exception silent) when (IsSilence(silent))
+        catch (Exception unavailable) when (unavailable.IsApiFailure || unavailable is OperationCanceledException)
         {
             // The lease will expire.
         }
@@ -275,7 +275,4 @@ public sealed class ChangeLock
 
     private static string Called(LeaderElectionRecord record) =>
         ChangeHolder.Parse(record.HolderIdentity)?.ToString() ?? record.HolderIdentity;
-
-    private static bool IsSilence(Exception e) =>
-        e is HttpOperationException or HttpRequestException or IOException or OperationCanceledException;
 }

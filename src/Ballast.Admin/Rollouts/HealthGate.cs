@@ -4,7 +4,6 @@ using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
 using Ballast.Client.Discovery;
 using Ballast.ComponentBase.Flags;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Admin.Rollouts;
@@ -23,10 +22,12 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
     {
         var waited = new TimeSpan[checks.Count];
         var stableFor = new TimeSpan[checks.Count];
-        for (var last = time.GetTimestamp(); ; await Task.Delay(PollEvery, time, cancel))
+        var last = time.GetTimestamp();
+        while (true)
         {
             var failures = await FailuresAsync(cancel);
-            (var round, last) = (time.GetElapsedTime(last), time.GetTimestamp());
+            var round = time.GetElapsedTime(last);
+            last = time.GetTimestamp();
             var isOpen = true;
             foreach (var (i, check) in checks.Index())
             {
@@ -50,6 +51,7 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
             }
             if (isOpen)
                 return "";
+            await Task.Delay(PollEvery, time, cancel);
         }
     }
 
@@ -58,10 +60,6 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
 
     private static ClusterException Failed(string when, string failure, string hint) =>
         new($"a health check still fails {when}, so no further host is changed: {failure}") { Hint = hint };
-
-    internal static bool IsSilence(Exception e, CancellationToken cancel) =>
-        e is HttpOperationException or HttpRequestException or IOException or TimeoutException or OperationCanceledException
-        && !cancel.IsCancellationRequested;
 
     /// <summary>One that is cordoned is away on purpose.</summary>
     private async Task<string?> FindDeadNodeAsync(CancellationToken cancel)
@@ -75,7 +73,7 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
                 )
                 ?.Name();
         }
-        catch (Exception silent) when (IsSilence(silent, cancel))
+        catch (Exception unavailable) when (unavailable.IsApiFailureOrDeadline(cancel))
         {
             return null; // The next round asks again.
         }
@@ -100,9 +98,9 @@ internal sealed class HealthGate(ApiClient api, IReadOnlyList<ObjectCheck> check
                 : failing is [] ? null
                 : $"\"{check.Condition.Trim()}\" does not hold for {check.Kind} {string.Join(", ", failing.Take(MostNames))}{more}";
         }
-        catch (Exception silent) when (IsSilence(silent, cancel))
+        catch (Exception unavailable) when (unavailable.IsApiFailureOrDeadline(cancel))
         {
-            return $"{check.Kind} cannot be listed: {silent.ApiMessage}";
+            return $"{check.Kind} cannot be listed: {unavailable.ApiMessage}";
         }
     }
 }

@@ -10,7 +10,6 @@ using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
 using Grpc.Core;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Admin.Rollouts;
@@ -109,7 +108,9 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
                 first = failed;
             }
         }
-        return first is null ? changed : throw first;
+        if (first is not null)
+            throw first;
+        return changed;
     }
 
     private string? FormerManifest(string component) => Journal?.FormerTextOf(host.Paths.Manifest(component));
@@ -133,7 +134,7 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
             var isNeeded = voters.Exists(m => m.Name == host.Name && m.Healthy) && voters.Count(m => m.Healthy) - 1 <= voters.Count / 2;
             return isNeeded ? voters.Find(m => !m.Healthy) : null;
         }
-        catch (Exception silent) when (IsSilence(silent, cancel))
+        catch (Exception unavailable) when (IsUnavailable(unavailable, cancel))
         {
             return null; // The new manifest may be why no member answers.
         }
@@ -145,8 +146,12 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
         await UntilAsync(
             $"{component}@{host.Name} did not come back",
             async token =>
-                RefuseBroken(component, written)
-                ?? (RunsSince(component, written) ? await ProblemAsync(component, token) : "it has not started with its new manifest yet"),
+            {
+                ThrowIfCrashLooping(component, written);
+                if (!RunsSince(component, written))
+                    return "it has not started with its new manifest yet";
+                return await ProblemAsync(component, token);
+            },
             cancel
         );
         if (isApiServerDrained)
@@ -161,22 +166,21 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
         {
             return RunsSince(component, Written(component)) && await ProblemAsync(component, cancel) is null;
         }
-        catch (Exception silent) when (IsSilence(silent, cancel))
+        catch (Exception unavailable) when (IsUnavailable(unavailable, cancel))
         {
             return false;
         }
     }
 
     /// <summary>Fails fast on a crash-looping component.</summary>
-    private string? RefuseBroken(string component, DateTime written) =>
-        PodLog.Find(host, component, written) is { Restarts: >= RestartsOfABrokenOne } log
-            ? throw new ClusterException(
-                $"{component}@{host.Name} keeps crashing: {(log.LastWords() is { Length: > 0 } words ? words : "it logs nothing")}"
-            )
-            {
-                Hint = Hint,
-            }
-            : null;
+    private void ThrowIfCrashLooping(string component, DateTime written)
+    {
+        var log = PodLog.Find(host, component, written);
+        if (log is null || log.Restarts < RestartsOfABrokenOne)
+            return;
+        var words = log.LastWords() is { Length: > 0 } last ? last : "it logs nothing";
+        throw new ClusterException($"{component}@{host.Name} keeps crashing: {words}") { Hint = Hint };
+    }
 
     private DateTime Written(string component) => File.GetLastWriteTimeUtc(host.Paths.Manifest(component));
 
@@ -221,8 +225,8 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
     private async Task<string?> ReadyzProblemAsync(IPAddress address, CancellationToken cancel)
     {
         using var http = Readyz.TrustingClient(scope.CaFile);
-        using var answer = await http.GetAsync(new Uri($"https://{new IPEndPoint(address, ApiServerPort.On(host.Paths))}/readyz"), cancel);
-        return answer.IsSuccessStatusCode ? null : $"/readyz answers {(int)answer.StatusCode}";
+        var readyz = new Uri($"https://{new IPEndPoint(address, ApiServerPort.On(host.Paths))}/readyz");
+        return await Readyz.ProblemAsync(http, readyz, cancel);
     }
 
     private async Task<string?> PodProblemAsync(string component, CancellationToken cancel)
@@ -247,36 +251,25 @@ internal sealed class HostRollout(Host host, RolloutScope scope, TimeProvider ti
 
     private ApiClient Admin() => ClientFactory.Create(scope.Kubeconfig, "ballast");
 
-    private static bool IsSilence(Exception e, CancellationToken cancel) =>
-        !cancel.IsCancellationRequested
-        && (
-            e
-            is HttpRequestException
-                or HttpOperationException
-                or IOException
-                or EtcdException
-                or RpcException
-                or OperationCanceledException
-        );
+    private static bool IsUnavailable(Exception e, CancellationToken cancel) =>
+        e.IsApiFailureOrDeadline(cancel) || (e is EtcdException or RpcException && !cancel.IsCancellationRequested);
 
-    private async Task UntilAsync(string otherwise, Func<CancellationToken, Task<string?>> problem, CancellationToken cancel)
+    private async Task UntilAsync(string otherwise, Func<CancellationToken, Task<string?>> findProblem, CancellationToken cancel)
     {
-        var poll = new Poll(PollEvery, Timeout, time);
-        while (true)
+        var problem = await new Poll(PollEvery, Timeout, time).UntilHealthyAsync(CheckAsync, cancel);
+        if (problem is not null)
+            throw new ClusterException($"{otherwise}: {problem}") { Hint = Hint };
+
+        async Task<string?> CheckAsync()
         {
-            string? found;
             try
             {
-                found = await problem(cancel);
+                return await findProblem(cancel);
             }
-            catch (Exception silent) when (IsSilence(silent, cancel))
+            catch (Exception failure) when (IsUnavailable(failure, cancel))
             {
-                found = silent.ApiMessage;
+                return failure.ApiMessage;
             }
-            if (found is null)
-                return;
-            if (!await poll.NextAsync(cancel))
-                throw new ClusterException($"{otherwise}: {found}") { Hint = Hint };
         }
     }
 }

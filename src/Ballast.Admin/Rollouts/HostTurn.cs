@@ -118,10 +118,9 @@ public sealed class HostTurn(ApiClient api, string node, TurnOptions options, IS
         {
             await Cordon.LiftAsync(deadline.Token);
         }
-        catch (Exception silent)
-            when (silent is HttpRequestException or HttpOperationException or IOException or OperationCanceledException)
+        catch (Exception unavailable) when (unavailable.IsApiFailure || unavailable is OperationCanceledException)
         {
-            steps.Warn($"{node} may stay cordoned until you run the same command again: {silent.ApiMessage}");
+            steps.Warn($"{node} may stay cordoned until you run the same command again: {unavailable.ApiMessage}");
         }
     }
 
@@ -169,8 +168,7 @@ public sealed class HostTurn(ApiClient api, string node, TurnOptions options, IS
     /// <returns>The name of a pod that is still found when the time is over; null as soon as there is none.</returns>
     private async Task<string?> StillAsync(Func<Task<V1Pod?>> find, CancellationToken cancel)
     {
-        V1Pod? found = null;
-        await new Poll(PollEvery, UntilReplicasAreReady, time).UntilAsync(async () => (found = await find()) is null, cancel);
+        var found = await new Poll(PollEvery, UntilReplicasAreReady, time).ReadUntilAsync(find, pod => pod is null, cancel);
         return found is null ? null : NodeDrain.NameOf(found);
     }
 

@@ -1,7 +1,6 @@
 using Ballast.Admin.Hosts;
 using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Admin.Rollouts;
@@ -23,25 +22,29 @@ internal sealed class KubeletHealth(Host host, ApiClient api, TimeProvider time)
     /// <param name="networkTimeout">How long it waits for a pod network before it does without.</param>
     /// <exception cref="ClusterException">The kubelet does not stay up, or the time is over; says why.</exception>
     public Task<V1Node> WaitAsync(TimeSpan timeout, TimeSpan networkTimeout, CancellationToken cancel) =>
-        new DaemonWatch(host.Paths, "kubelet", time).GuardAsync(
-            async token =>
+        new DaemonWatch(host.Paths, "kubelet", time).GuardAsync(token => PollAsync(timeout, networkTimeout, token), cancel);
+
+    private async Task<V1Node> PollAsync(TimeSpan timeout, TimeSpan networkTimeout, CancellationToken cancel)
+    {
+        var poll = new Poll(PollEvery, timeout, time);
+        var network = new Poll(PollEvery, networkTimeout, time);
+        V1Node? node = null;
+        var problem = await poll.UntilHealthyAsync(
+            async () =>
             {
-                var poll = new Poll(PollEvery, timeout, time);
-                var network = new Poll(PollEvery, networkTimeout, time);
-                while (true)
-                {
-                    var (node, error) = await LookAsync(token);
-                    if (error is null || (node?.LacksPodNetwork == true && network.IsOver))
-                        return node!;
-                    if (!await poll.NextAsync(token))
-                        throw new ClusterException($"node {host.Name} was not Ready {poll.Within}: {error}")
-                        {
-                            Hint = $"see the kubelet's log: {new DaemonOutput(host.Paths, "kubelet").Command}; then run the command again",
-                        };
-                }
+                (node, var error) = await LookAsync(cancel);
+                var doesWithoutNetwork = node?.LacksPodNetwork == true && network.IsOver;
+                return doesWithoutNetwork ? null : error;
             },
             cancel
         );
+        if (problem is not null)
+            throw new ClusterException($"node {host.Name} was not Ready {poll.Within}: {problem}")
+            {
+                Hint = $"see the kubelet's log: {new DaemonOutput(host.Paths, "kubelet").Command}; then run the command again",
+            };
+        return node!;
+    }
 
     /// <returns>The Node, only if the kubelet that runs now vouches for it.</returns>
     private async Task<(V1Node? Node, string? Error)> LookAsync(CancellationToken cancel)
@@ -54,20 +57,20 @@ internal sealed class KubeletHealth(Host host, ApiClient api, TimeProvider time)
             // A kubelet stamps its Lease by this machine's clock.
             var lease = await api.Resources<V1Lease>().FindAsync("kube-node-lease", host.Name, cancel);
             var node = await api.Resources<V1Node>().FindAsync(null, host.Name, cancel);
-            return node is null ? (null, "its kubelet has not registered it")
-                : watch.Process!.StartedAt() is not { } started ? (null, "its kubelet has exited")
-                : !(lease?.Spec?.RenewTime >= started) ? (null, "its kubelet sends no heartbeat")
-                : OldAddresses.Contains(node.Status?.Addresses?.FirstOrDefault(a => a.Type == "InternalIP")?.Address)
-                    ? (null, "it has its old address")
-                : (node, node.IsReady ? null : node.ReadinessMessage);
+            if (node is null)
+                return (null, "its kubelet has not registered it");
+            if (watch.Process!.StartedAt() is not { } started)
+                return (null, "its kubelet has exited");
+            if (lease?.Spec?.RenewTime is not { } renewed || renewed < started)
+                return (null, "its kubelet sends no heartbeat");
+            if (OldAddresses.Contains(node.Status?.Addresses?.FirstOrDefault(a => a.Type == "InternalIP")?.Address))
+                return (null, "it has its old address");
+            return (node, node.IsReady ? null : node.ReadinessMessage);
         }
-        catch (Exception silent)
-            when (silent is HttpRequestException or HttpOperationException or IOException or OperationCanceledException
-                && !cancel.IsCancellationRequested
-            )
+        catch (Exception unavailable) when (unavailable.IsApiFailureOrDeadline(cancel))
         {
             // The host's load balancer may be starting.
-            return (null, $"the API cannot be asked: {silent.ApiMessage}");
+            return (null, $"the API cannot be asked: {unavailable.ApiMessage}");
         }
     }
 }

@@ -117,9 +117,9 @@ public sealed class TurnWatch(ApiClient api, string node, TurnOptions options, I
                 return new($"its node has gained the condition {other.Type}={other.Status}", MayPass: true);
             return null;
         }
-        catch (Exception silent) when (HealthGate.IsSilence(silent, cancel))
+        catch (Exception unavailable) when (unavailable.IsApiFailureOrDeadline(cancel))
         {
-            return new($"the API does not answer: {silent.ApiMessage}", MayPass: true);
+            return new($"the API does not answer: {unavailable.ApiMessage}", MayPass: true);
         }
     }
 
@@ -139,11 +139,7 @@ public sealed class TurnWatch(ApiClient api, string node, TurnOptions options, I
     {
         var gate = new HealthGate(api, options.Checks, time);
         var poll = new Poll(PollEvery, patience, time);
-        string?[] failures;
-        do
-        {
-            failures = await gate.FailuresAsync(cancel);
-        } while (failures.Any(failure => failure is not null) && await poll.NextAsync(cancel));
+        var failures = await poll.ReadUntilAsync(() => gate.FailuresAsync(cancel), found => found.All(failure => failure is null), cancel);
         foreach (var failure in failures.OfType<string>())
             steps.Warn($"a health check fails already, so it cannot judge this change: {failure}");
         return [.. options.Checks.Where((_, i) => failures[i] is not null).Select(check => check.Key)];

@@ -9,8 +9,8 @@ using Ballast.Client;
 namespace Ballast.Admin.Rotations;
 
 /// <summary>
-/// The part of a host of an external etcd in a <see cref="CaRotation"/>. It knows no API, so <c>rotate-ca -f</c> brings it the new CA, tells
-/// it each stage, and has a control plane record that.
+/// The part of a host of an external etcd in a <see cref="CaRotation"/>. It knows no API, so <c>rotate-ca -f</c> brings it the new CA,
+/// tells it each stage, and has a control plane record that.
 /// </summary>
 public static class EtcdHostRotation
 {

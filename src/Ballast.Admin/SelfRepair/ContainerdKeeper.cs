@@ -28,8 +28,8 @@ public sealed class ContainerdKeeper
 
     internal ContainerdKeeper(HostPaths paths, IReadOnlyList<string> programFolders, TimeProvider time, ILogger logger)
     {
-        _processes = new(paths);
-        _installed = new(programFolders);
+        _processes = new HostProcesses(paths);
+        _installed = new InstalledContainerd(programFolders);
         _time = time;
         _logger = logger;
     }

@@ -57,7 +57,7 @@ internal static partial class CrashLog
         ),
     ];
 
-    /// <summary>A new member would fail in the same way.</summary>
+    /// <summary>Faults of the host, and not of the data. A new member would fail in the same way.</summary>
     private static readonly string[] OfTheHost =
     [
         "no space left on device",
@@ -69,25 +69,38 @@ internal static partial class CrashLog
         "cannot allocate memory",
     ];
 
-    /// <summary>The damage that etcd's last two starts both died of; null if either did not. It mends a torn write by itself.</summary>
-    public static string? DamageOn(Host host) =>
-        ComponentLog.OfPod(host.Paths, "etcd", host.Name) is { } last
-        && int.TryParse(Path.GetFileNameWithoutExtension(last), CultureInfo.InvariantCulture, out var attempt)
-        && DamageIn(Tail(Path.Combine(Path.GetDirectoryName(last)!, $"{attempt - 1}.log"))) is not null
-            ? DamageIn(Tail(last))
-            : null;
+    /// <summary>
+    /// The damage that etcd last died of; null unless the start before died of damage too. One death is not enough, because etcd repairs a
+    /// torn write by itself at the next start.
+    /// </summary>
+    public static string? DamageOn(Host host)
+    {
+        // A container's logs are named by its restart count: 0.log, 1.log, and so on.
+        var last = ComponentLog.OfPod(host.Paths, "etcd", host.Name);
+        if (last is null || !int.TryParse(Path.GetFileNameWithoutExtension(last), CultureInfo.InvariantCulture, out var attempt))
+            return null;
+
+        var previous = Path.Combine(Path.GetDirectoryName(last)!, $"{attempt - 1}.log");
+        if (DamageIn(Tail(previous)) is null)
+            return null;
+        return DamageIn(Tail(last));
+    }
 
     /// <summary>Only lines that end the process count. Others may quote a key, which any client chooses.</summary>
     internal static string? DamageIn(string log)
     {
-        var words = string.Join('\n', LastWords().Matches(log).Select(line => line.Value));
-        return Has(OfTheHost) ? null
-            : Array.Find(Known, kind => Has(kind.Words)).Damage is { } damage ? damage
-            : FaultInDatabase().IsMatch(log) ? "its database is damaged"
-            : null;
-
-        bool Has(string[] any) => any.Any(phrase => words.Contains(phrase, StringComparison.Ordinal));
+        var fatalLines = string.Join('\n', LastWords().Matches(log).Select(line => line.Value));
+        if (HasAny(fatalLines, OfTheHost))
+            return null;
+        foreach (var (damage, phrases) in Known)
+        {
+            if (HasAny(fatalLines, phrases))
+                return damage;
+        }
+        return FaultInDatabase().IsMatch(log) ? "its database is damaged" : null;
     }
+
+    private static bool HasAny(string text, string[] phrases) => phrases.Any(phrase => text.Contains(phrase, StringComparison.Ordinal));
 
     private static string Tail(string path)
     {

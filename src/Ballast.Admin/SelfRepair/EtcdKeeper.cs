@@ -13,6 +13,16 @@ namespace Ballast.Admin.SelfRepair;
 /// Looks after the etcd member of one host, in that host's kubelet. Only the host itself can tell damaged data from a member that is slow
 /// or cut off, so nobody ever replaces another's member.
 /// </summary>
+/// <remarks>
+/// Each round does the first of these that applies:
+/// <list type="number">
+/// <item>A repair has begun (<see cref="RepairJournal"/>): continue it.</item>
+/// <item>The member's data is gone, etcd dies of it (<see cref="CrashLog"/>), or its keys differ (<see cref="HashCheck"/>): begin
+/// one.</item>
+/// <item>The database has much free space: defragment it.</item>
+/// </list>
+/// While the member is healthy, it is noted in a <see cref="MemberRecord"/>. That is how the host later knows that it had data.
+/// </remarks>
 public sealed class EtcdKeeper
 {
     /// <summary>While all is well, a round is two small requests to the host's own member.</summary>
@@ -31,12 +41,14 @@ public sealed class EtcdKeeper
     private readonly TaskCompletionSource _firstStart = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private MemberManifest? _manifest;
+
+    /// <summary>A client of the host's own member. On a control plane with an external etcd, it is a client of that etcd.</summary>
     private EtcdClient? _own;
 
-    /// <summary>When the manifest of the API server was written whose members <see cref="_own"/> has.</summary>
-    private DateTime _relayedAs;
+    /// <summary>With an external etcd, the API server's manifest names the members. This is its time, to notice a change.</summary>
+    private DateTime _apiManifestWrittenAt;
 
-    /// <summary>That of the data which the running etcd has opened. A node's mount table is too long to read in every round.</summary>
+    /// <summary>The mount point of the running etcd's data. A node's mount table is too long to read in every round.</summary>
     private volatile string? _mount;
 
     /// <summary>What a failure of this round means, for the log.</summary>
@@ -47,8 +59,8 @@ public sealed class EtcdKeeper
         _paths = paths;
         _time = time;
         _logger = logger;
-        _steps = new(logger);
-        _hashes = new(time);
+        _steps = new LoggedSteps(logger);
+        _hashes = new HashCheck(time);
     }
 
     /// <summary>Null in a process that no host's daemon has started.</summary>
@@ -79,7 +91,8 @@ public sealed class EtcdKeeper
 
     /// <summary>
     /// Why a command must not start; null if it may. Without its data, a first member would found a new cluster, and any other would vote
-    /// without the entries that it has acknowledged. Safe to call from any thread.
+    /// without the entries that it has acknowledged. The kubelet calls it before each start, so it also notes that etcd restarts. Safe
+    /// to call from any thread.
     /// </summary>
     public string? ObstacleTo(IReadOnlyList<string> command)
     {
@@ -101,26 +114,28 @@ public sealed class EtcdKeeper
     {
         try
         {
-            for (var (said, failures) = ("", 0); ; )
+            var lastReason = "";
+            var failures = 0;
+            while (true)
             {
-                var pause = Idle;
+                TimeSpan pause;
                 try
                 {
                     _subject = "etcd is not looked after";
                     pause = await RoundAsync(cancel);
-                    said = "";
+                    lastReason = "";
                     failures = 0;
                 }
                 catch (Exception failed) when (!cancel.IsCancellationRequested)
                 {
                     var reason = failed is ClusterException { Hint: { } hint } ? $"{failed.Message}; {hint}" : failed.ApiMessage;
-                    if (reason != said)
+                    if (reason != lastReason)
                         _logger.LogWarning("{Subject}: {Reason}", _subject, reason);
-                    (said, pause) = (reason, ++failures < 5 ? Soon : Idle);
+                    lastReason = reason;
+                    failures++;
+                    pause = failures < 5 ? Soon : Idle;
                 }
-                // A new member is put on record as soon as it votes.
-                var waiting = Task.Delay(pause, _time, cancel);
-                await await (_firstStart.Task.IsCompleted ? Task.FromResult(waiting) : Task.WhenAny(waiting, _firstStart.Task));
+                await WaitAsync(pause, cancel);
             }
         }
         finally
@@ -133,36 +148,67 @@ public sealed class EtcdKeeper
     internal async Task<TimeSpan> RoundAsync(CancellationToken cancel)
     {
         var repair = RepairJournal.Find(_paths);
-        if (Manifest(repair) is not { } manifest)
+        var manifest = Manifest(repair);
+        if (manifest is null)
             return await RelayAsync(cancel);
+
         var own = _own!;
-        var status = await EtcdMembership.AskAsync(own, own.Endpoints[0], cancel);
+        var status = await EtcdMembership.AskAsync(own, own.Endpoints[0], cancel); // Null if the member does not answer.
         var isVoting = status is { Leader: not 0, IsLearner: false };
-        if (repair is not null && !(isVoting && EtcdMembership.Text(status!.MemberId) != repair.Old.Member))
-        {
-            _subject = $"The repair of the etcd member {repair.Old.Member} waits";
-            await new MemberRepair(own, new(repair.Manifest, _paths), Permits, _steps, _time).ResumeAsync(repair, cancel);
-            return TimeSpan.Zero;
-        }
         if (repair is not null)
-            RepairJournal.Close(_paths);
-        if ((isVoting && manifest.HasLog ? await RecordAsync(own, manifest, status!, cancel) : MemberRecord.Find(_paths)) is not { } member)
-            return Soon;
-        if (await DamageAsync(own, manifest, member, status, cancel) is { } damage)
         {
-            _subject = $"The etcd member {member.Member} is not replaced yet, though {damage}";
-            var replacement = new MemberRepair(own, manifest, Permits, _steps, _time);
-            await ReportedAsync(RemediationKind.EtcdMemberReplacement, () => replacement.BeginAsync(member, damage, cancel), cancel);
+            var isReplaced = isVoting && EtcdMembership.Text(status!.MemberId) != repair.Old.Member;
+            if (!isReplaced)
+            {
+                await ResumeRepairAsync(own, repair, cancel);
+                return TimeSpan.Zero;
+            }
+            RepairJournal.Close(_paths);
+        }
+
+        var member = isVoting && manifest.HasLog ? await RecordAsync(own, manifest, status!, cancel) : MemberRecord.Find(_paths);
+        if (member is null)
+            return Soon; // No member is on record, so there is no data that the host could have lost.
+
+        var damage = await DamageAsync(own, manifest, member, status, cancel);
+        if (damage is not null)
+        {
+            await BeginRepairAsync(own, manifest, member, damage, cancel);
             return TimeSpan.Zero;
         }
         if (!isVoting)
             return Soon;
+
         _subject = "Whether self-repair is on is not known";
         if (Permits is RelayedPermits)
             await RelayedConsent.CopyAsync(own, _paths, cancel);
+
         _subject = "etcd is not defragmented yet";
         await ReportedAsync(RemediationKind.EtcdDefragmentation, () => Defragmentation.RunAsync(own, status!, manifest, cancel), cancel);
         return Idle;
+    }
+
+    /// <summary>etcd's first start ends the wait, so that a new member is put on record as soon as it votes.</summary>
+    private async Task WaitAsync(TimeSpan pause, CancellationToken cancel)
+    {
+        var waiting = Task.Delay(pause, _time, cancel);
+        if (!_firstStart.Task.IsCompleted)
+            waiting = await Task.WhenAny(waiting, _firstStart.Task);
+        await waiting;
+    }
+
+    private Task BeginRepairAsync(EtcdClient own, MemberManifest manifest, MemberRecord member, string damage, CancellationToken cancel)
+    {
+        _subject = $"The etcd member {member.Member} is not replaced yet, though {damage}";
+        var repair = new MemberRepair(own, manifest, Permits, _steps, _time);
+        return ReportedAsync(RemediationKind.EtcdMemberReplacement, () => repair.BeginAsync(member, damage, cancel), cancel);
+    }
+
+    private Task ResumeRepairAsync(EtcdClient own, RepairJournal journal, CancellationToken cancel)
+    {
+        _subject = $"The repair of the etcd member {journal.Old.Member} waits";
+        var manifest = new MemberManifest(journal.Manifest, _paths);
+        return new MemberRepair(own, manifest, Permits, _steps, _time).ResumeAsync(journal, cancel);
     }
 
     /// <summary>Tells the cluster for as long as a job is put off. A host of an external etcd has no API, and only logs it.</summary>
@@ -189,7 +235,10 @@ public sealed class EtcdKeeper
     /// <summary>Null on a host without a member. It is parsed only when it has changed.</summary>
     private MemberManifest? Manifest(RepairJournal? repair)
     {
-        if ((File.Exists(_paths.Manifest("etcd")) ? File.ReadAllText(_paths.Manifest("etcd")) : repair?.Manifest) is not { } text)
+        // A repair stops the member by deleting its manifest, and keeps the text in its journal.
+        var path = _paths.Manifest("etcd");
+        var text = File.Exists(path) ? File.ReadAllText(path) : repair?.Manifest;
+        if (text is null)
             return null;
         if (text == _manifest?.Text)
             return _manifest;
@@ -204,7 +253,12 @@ public sealed class EtcdKeeper
         var others = (await own.Members.ListAsync(cancel)).Where(m => m.Id != status.MemberId).SelectMany(m => m.ClientUrls.Take(1));
         var cluster = EtcdMembership.Text(status.ClusterId);
         var id = EtcdMembership.Text(status.MemberId);
-        var mount = _mount ??= new DataDisk(manifest.DataDir).MountPoint;
+        var mount = _mount;
+        if (mount is null)
+        {
+            mount = new DataDisk(manifest.DataDir).MountPoint;
+            _mount = mount;
+        }
         var record = new MemberRecord(cluster, id, manifest.DataDir, mount, [.. others.Order(StringComparer.Ordinal)]);
         record.KeepOn(_paths);
         return record;
@@ -237,19 +291,19 @@ public sealed class EtcdKeeper
         }
     }
 
-    /// <summary>A control plane whose etcd is external speaks to the API for that etcd's hosts.</summary>
+    /// <summary>The hosts of an external etcd have no access to the API, so a control plane asks it for their permits.</summary>
     private async Task<TimeSpan> RelayAsync(CancellationToken cancel)
     {
         if (!HostIdentity.IsControlPlane(_paths))
             return Idle;
         var written = File.GetLastWriteTimeUtc(_paths.Manifest("kube-apiserver"));
-        if (_manifest is not null || written != _relayedAs)
+        if (_manifest is not null || written != _apiManifestWrittenAt)
         {
             var etcd = new MachineEtcd(HostIdentity.Read(_paths), _time);
             _own?.Dispose();
             _own = etcd.IsExternal ? ClusterEtcd.Connect(etcd.Named, etcd.Tls, _time) : null;
             _manifest = null;
-            _relayedAs = written;
+            _apiManifestWrittenAt = written;
         }
         if (_own is null)
             return Idle;

@@ -53,9 +53,12 @@ internal sealed class HashCheck(TimeProvider time)
         _hadAlarm = hasAlarm;
         if (time.GetElapsedTime(_last) < _pause)
             return;
-        // If the comparison fails, it counts as unknown.
+
+        // The next attempt is planned first, so that a comparison that throws is retried with a backoff too.
+        _unsettled++;
         _last = time.GetTimestamp();
-        _pause = Retries.After(++_unsettled);
+        _pause = Retries.After(_unsettled);
+
         var verdict = await compare();
         // One difference may be a compaction that is under way.
         for (var look = 1; verdict == HashVerdict.Differs && look < Looks; look++)
@@ -64,7 +67,9 @@ internal sealed class HashCheck(TimeProvider time)
             verdict = await compare();
         }
         Differing = verdict == HashVerdict.Differs ? own.MemberId : 0;
-        if (verdict == HashVerdict.Differs || (verdict == HashVerdict.Same && !hasAlarm))
+
+        var isSettled = verdict == HashVerdict.Differs || (verdict == HashVerdict.Same && !hasAlarm);
+        if (isSettled)
         {
             _pause = Every;
             _unsettled = 0;
@@ -94,9 +99,20 @@ internal sealed class HashCheck(TimeProvider time)
         return hashes.Distinct().Count() == 1;
     }
 
-    internal static HashVerdict Judge(EtcdHash own, IReadOnlyList<EtcdHash> others, int needed) =>
-        others.Count(other => other == own) + 1 >= needed ? HashVerdict.Same
-        : others.Count >= needed && others.Distinct().ToList() is [var agreed] && agreed.CompactRevision == own.CompactRevision
-            ? HashVerdict.Differs
-        : HashVerdict.Unknown;
+    /// <param name="own">This member's hash.</param>
+    /// <param name="others">Those of the other members, at the same revision.</param>
+    /// <param name="needed">How many members are a quorum.</param>
+    internal static HashVerdict Judge(EtcdHash own, IReadOnlyList<EtcdHash> others, int needed)
+    {
+        var agreeingWithUs = 1 + others.Count(other => other == own);
+        if (agreeingWithUs >= needed)
+            return HashVerdict.Same;
+
+        var areOthersUnanimousQuorum = others.Count >= needed && others.Distinct().Count() == 1;
+        if (!areOthersUnanimousQuorum)
+            return HashVerdict.Unknown;
+
+        // A hash covers the revisions since the last compaction, so two hashes can be compared only if that is the same.
+        return others[0].CompactRevision == own.CompactRevision ? HashVerdict.Differs : HashVerdict.Unknown;
+    }
 }

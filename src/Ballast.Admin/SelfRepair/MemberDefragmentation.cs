@@ -28,19 +28,31 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
     private long? _doneAt;
     private long? _dueSince;
 
-    /// <summary>The quota counts the file's size, free pages included.</summary>
-    internal static bool IsDue(long size, long inUse, long quota) =>
-        inUse > 0 && ((size >= quota / 4 * 3 && size - inUse >= quota / 10) || size - inUse >= Math.Max(size / 2, WorthReturning));
+    internal static bool IsDue(long size, long inUse, long quota)
+    {
+        if (inUse <= 0)
+            return false;
+
+        // The quota counts the file's size, free pages included.
+        var free = size - inUse;
+        var nearsQuota = size >= quota / 4 * 3 && free >= quota / 10;
+        var isMostlyFree = free >= size / 2 && free >= WorthReturning;
+        return nearsQuota || isMostlyFree;
+    }
 
     /// <summary>Why this member must not stop answering now; null if it may.</summary>
-    internal static string? Obstacle(IReadOnlyList<MemberStatus> members) =>
-        MemberStatus.Problem(members, _ => true)
-        ?? (
-            members.Any(m => m.Learner) ? "a member is joining"
-            : EtcdMembership.SizeOf(members).MayFail == 0 ? "the quorum cannot spare a member"
-            : members.Any(m => m.Error.Length > 0) ? "etcd has raised an alarm"
-            : null
-        );
+    internal static string? Obstacle(IReadOnlyList<MemberStatus> members)
+    {
+        if (MemberStatus.Problem(members, _ => true) is { } problem)
+            return problem;
+        if (members.Any(m => m.Learner))
+            return "a member is joining";
+        if (EtcdMembership.SizeOf(members).MayFail == 0)
+            return "the quorum cannot spare a member";
+        if (members.Any(m => m.Error.Length > 0))
+            return "etcd has raised an alarm";
+        return null;
+    }
 
     /// <summary>Does nothing unless it is due.</summary>
     /// <param name="own">A client of the host's member alone.</param>
@@ -50,23 +62,25 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
     {
         var host = manifest.Host.Name;
         var quota = manifest.Quota;
-        var apiServer = new ApiServerDrain(manifest.Host, time);
-        if (!IsDue(status.DatabaseSize, status.DatabaseSizeInUse, quota) || (_doneAt is { } at && time.GetElapsedTime(at) < AtMostEvery))
+        var wasDoneLately = _doneAt is { } at && time.GetElapsedTime(at) < AtMostEvery;
+        if (wasDoneLately || !IsDue(status.DatabaseSize, status.DatabaseSizeInUse, quota))
         {
             _dueSince = null;
             return;
         }
         _dueSince ??= time.GetTimestamp();
-        using var etcd = own.For((await own.Members.ListAsync(cancel)).SelectMany(m => m.ClientUrls).Select(url => new Uri(url)));
-        var membership = new EtcdMembership(etcd, time);
+
+        var listed = await own.Members.ListAsync(cancel);
+        using var etcd = own.For(listed.SelectMany(m => m.ClientUrls).Select(url => new Uri(url)));
         var id = EtcdMembership.Text(status.MemberId);
-        var members = await SpareAsync(membership, cancel);
-        if (
-            status.IsLeader
-            && members.Any(m => m.Id != id && IsDue(m.DatabaseBytes, m.InUseBytes, quota))
-            && time.GetElapsedTime(_dueSince.Value) < LeaderWaits
-        )
+        var members = await RequireSpareMemberAsync(new EtcdMembership(etcd, time), cancel);
+
+        // The leader goes last, so that the leadership has to move only once.
+        var isAnotherDue = members.Any(m => m.Id != id && IsDue(m.DatabaseBytes, m.InUseBytes, quota));
+        if (status.IsLeader && isAnotherDue && time.GetElapsedTime(_dueSince.Value) < LeaderWaits)
             throw new ClusterException("it leads, and the others go first");
+
+        var apiServer = new ApiServerDrain(manifest.Host, time);
         new DataDisk(manifest.DataDir).RequireRoomFor(status.DatabaseSizeInUse);
         await apiServer.RequireStandbyAsync(members, cancel);
         var reason =
@@ -79,23 +93,25 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
         );
     }
 
-    private static async Task<IReadOnlyList<MemberStatus>> SpareAsync(EtcdMembership membership, CancellationToken cancel)
+    private static async Task<IReadOnlyList<MemberStatus>> RequireSpareMemberAsync(EtcdMembership membership, CancellationToken cancel)
     {
         var members = await membership.ListAsync(cancel);
-        return Obstacle(members) is { } obstacle ? throw new ClusterException(obstacle) { Hint = WithoutSpare } : members;
+        if (Obstacle(members) is { } obstacle)
+            throw new ClusterException(obstacle) { Hint = WithoutSpare };
+        return members;
     }
 
     private async Task DefragmentAsync(EtcdClient etcd, string id, ApiServerDrain apiServer, CancellationToken cancel)
     {
         var membership = new EtcdMembership(etcd, time);
-        var members = await SpareAsync(membership, cancel);
+        var members = await RequireSpareMemberAsync(membership, cancel);
         foreach (var successor in members.Where(m => m.Id != id).Shuffle().ToList())
         {
             if (EtcdMembership.Find(members, id) is not { Leader: true } leader)
                 break;
             await etcd.Maintenance.MoveLeaderAsync(new(leader.ClientUrl), EtcdMembership.IdOf(successor), cancel);
             await Task.Delay(AfterHandover, time, cancel);
-            members = await SpareAsync(membership, cancel);
+            members = await RequireSpareMemberAsync(membership, cancel);
         }
         var before = EtcdMembership.Find(members, id);
         if (before.Leader)
@@ -104,17 +120,15 @@ internal sealed class MemberDefragmentation(IPermits permits, ISteps steps, Time
         try
         {
             await apiServer.StopAsync(cancel);
-            // That has taken seconds.
-            await SpareAsync(membership, cancel);
+            // That has taken seconds, in which another member may have failed.
+            await RequireSpareMemberAsync(membership, cancel);
             await etcd.Maintenance.DefragmentAsync(new(before.ClientUrl), cancel);
         }
         finally
         {
-            // The lock is kept until the next member can be spared, also if only the answer timed out.
-            await new Poll(PollEvery, UntilCaughtUp, time).UntilAsync(
-                async () => Obstacle(members = await membership.ListAsync(cancel)) is null,
-                cancel
-            );
+            // The lock is kept until the next member can be spared, for up to two minutes, also if only the answer timed out.
+            var poll = new Poll(PollEvery, UntilCaughtUp, time);
+            members = await poll.ReadUntilAsync(() => membership.ListAsync(cancel), listed => Obstacle(listed) is null, cancel);
             await apiServer.BackAsync(cancel);
         }
         steps.Print(

@@ -22,17 +22,11 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
         var repair = new RepairJournal(member, damage, manifest.Text, IsAllowed: false);
         using (var others = await OthersAsync(repair, cancel))
         {
-            if (others.Own is { Name.Length: 0 } && !EtcdDataFolders.HasData(manifest.DataDir))
+            // A member that was added and has never started has no name yet.
+            var wasAddedByAdministrator = others.Own is { Name.Length: 0 } && !EtcdDataFolders.HasData(manifest.DataDir);
+            if (wasAddedByAdministrator)
             {
-                if (!manifest.JoinsCluster)
-                    throw new ClusterException(
-                        "somebody has added a member at this host's address, but the manifest would found a new cluster"
-                    )
-                    {
-                        Hint = "ballast etcd replace",
-                    };
-                steps.Warn($"somebody has added the new member {others.OwnId} at this host's address: it may start without data");
-                MemberRecord.Forget(_host.Paths);
+                LetAddedMemberStart(others);
                 return;
             }
             RequireSameMember(others, repair);
@@ -40,7 +34,7 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
             if (others.HaveCorruptAlarm)
                 await ClearAlarmAsync(others, repair, cancel);
         }
-        await PermittedAsync(repair, cancel);
+        await ReplaceWithPermitAsync(repair, cancel);
     }
 
     /// <inheritdoc cref="BeginAsync"/>
@@ -51,11 +45,23 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
             if (!repair.IsAllowed && others.HaveCorruptAlarm)
                 await ClearAlarmAsync(others, repair, cancel);
         }
-        await PermittedAsync(repair, cancel);
+        await ReplaceWithPermitAsync(repair, cancel);
     }
 
     private Task<OtherMembers> OthersAsync(RepairJournal repair, CancellationToken cancel) =>
         OtherMembers.FindAsync(own, _host, repair.Old, cancel);
+
+    /// <summary>Without the record of the old member, the kubelet no longer refuses to start etcd on an empty folder.</summary>
+    private void LetAddedMemberStart(OtherMembers others)
+    {
+        if (!manifest.JoinsCluster)
+            throw new ClusterException("somebody has added a member at this host's address, but the manifest would found a new cluster")
+            {
+                Hint = "ballast etcd replace",
+            };
+        steps.Warn($"somebody has added the new member {others.OwnId} at this host's address: it may start without data");
+        MemberRecord.Forget(_host.Paths);
+    }
 
     /// <summary>A member that somebody has removed is meant to stay away.</summary>
     private static void RequireSameMember(OtherMembers others, RepairJournal repair)
@@ -74,7 +80,9 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
         await JoinCheck.RunAsync(others.Etcd, _host, time, cancel);
     }
 
-    /// <summary>Data that is only out of sight is not lost.</summary>
+    /// <summary>
+    /// A disk that is not mounted looks like lost data, and so does a changed --data-dir. Neither is a reason to replace.
+    /// </summary>
     private DataDisk RequireSameDisk(MemberRecord member)
     {
         if (manifest.DataDir != member.DataDir || manifest.DataDir != _host.Paths.EtcdData || manifest.WalDir is not null)
@@ -107,7 +115,7 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
         steps.Warn("stopped this host's member, and cleared the CORRUPT alarm");
     }
 
-    private Task PermittedAsync(RepairJournal repair, CancellationToken cancel) =>
+    private Task ReplaceWithPermitAsync(RepairJournal repair, CancellationToken cancel) =>
         permits.RunAsync(
             new(
                 RemediationKind.EtcdMemberReplacement.Name,
@@ -122,7 +130,8 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
     private async Task ReplaceAsync(RepairJournal repair, CancellationToken cancel)
     {
         using var held = HostLock.Take(_host.Paths);
-        // The locks may have been a long time coming.
+
+        // Getting the locks may have taken long, so the quorum, the disk and the membership are checked again.
         using var others = await OthersAsync(repair, cancel);
         RequireSameDisk(repair.Old);
         if (repair.HasSuccessor && others.OwnId is null)
@@ -134,16 +143,25 @@ internal sealed class MemberRepair(EtcdClient own, MemberManifest manifest, IPer
         }
         if (others.OwnId is { } id && id != repair.Old.Member)
         {
-            // Its successor is there, and may have taken in gigabytes by now.
+            // An earlier attempt has added the new member, which may have received gigabytes by now. Only its join is finished.
             (repair with { IsAllowed = true, HasSuccessor = true }).KeepOn(_host.Paths);
             await new MemberJoin(others.Etcd, _host, manifest.WriteFor, steps, time).RunAsync(MemberReplacement.Timeout, cancel);
         }
         else
         {
-            await new MemberReplacement(others.Etcd, _host, manifest.WriteFor, () => Task.CompletedTask, clusterAgain: null, steps, time)
+            var replacement = new MemberReplacement(
+                others.Etcd,
+                _host,
+                manifest.WriteFor,
+                () => Task.CompletedTask,
+                clusterAgain: null,
+                steps,
+                time
+            )
             {
                 Damaged = repair.Old.Member,
-            }.RunAsync(cancel);
+            };
+            await replacement.RunAsync(cancel);
         }
         RepairJournal.Close(_host.Paths);
         steps.Print($"Replaced the etcd member {repair.Old.Member}: {repair.Damage}");

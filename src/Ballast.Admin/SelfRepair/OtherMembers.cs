@@ -40,9 +40,9 @@ internal sealed record OtherMembers(EtcdClient Etcd, EtcdMember? Own, IReadOnlyL
         var healthy = await AskAsync(voters.Where(m => m.Id != own?.Id).SelectMany(m => m.ClientUrls.Take(1)));
         healthy.RemoveAll(member => EtcdMembership.Text(member.Status.ClusterId) != record.Cluster);
         var size = new QuorumSize(voters.Count, healthy.Count);
-        return size.Holds
-            ? new(like.For(healthy.Select(member => member.Url)), own, healthy, size.Needed)
-            : throw NoQuorum($"without it {size.Healthy} of {size.Voters} members are healthy, and {size.AreNeeded}");
+        if (!size.Holds)
+            throw NoQuorum($"without it {size.Healthy} of {size.Voters} members are healthy, and {size.AreNeeded}");
+        return new OtherMembers(like.For(healthy.Select(member => member.Url)), own, healthy, size.Needed);
 
         async Task<List<(Uri Url, EtcdStatus Status)>> AskAsync(IEnumerable<string> urls)
         {

@@ -18,8 +18,9 @@ internal static class RelayedConsent
     /// <exception cref="ClusterException">It was off or paused when the host last looked.</exception>
     public static void Require(HostPaths paths)
     {
-        if ((JsonFile.Find<string>(FileOn(paths)) ?? Unknown) is not Given and var refusal)
-            throw new ClusterException(refusal);
+        var answer = JsonFile.Find<string>(FileOn(paths)) ?? Unknown;
+        if (answer != Given)
+            throw new ClusterException(answer);
     }
 
     /// <summary>A host's side. Only it creates the key, so an etcd that Ballast did not set up never gets one.</summary>

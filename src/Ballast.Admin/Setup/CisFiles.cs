@@ -31,14 +31,9 @@ internal static class CisFiles
 
         """;
 
-    private const string AddUser = """
-        getent group etcd >/dev/null || groupadd --system etcd
-        getent passwd etcd >/dev/null || useradd --system --gid etcd --no-create-home --home-dir /nonexistent --shell /bin/false etcd
-        """;
+    private static string AddUser => EmbeddedScript.Read(typeof(CisFiles), "add-etcd-user.sh");
 
-    private const string HandOver = """
-        chmod 700 "$0"; if [ "$(id -u)" = 0 ] && getent passwd etcd >/dev/null; then chown etcd:etcd "$0"; fi
-        """;
+    private static string HandOver => EmbeddedScript.Read(typeof(CisFiles), "hand-over-etcd-data.sh");
 
     /// <exception cref="ClusterException">etcd's folder cannot be given to its user.</exception>
     public static void Prepare(ClusterConfiguration cluster, string component, HostPaths paths)

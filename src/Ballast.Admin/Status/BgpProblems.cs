@@ -20,17 +20,17 @@ internal static class BgpProblems
             var filtered = await bird.Control.FilteredAsync(cancel);
             return
             [
-                .. sessions[false].Select(down => Silenced($"the BGP peering of {host} with {down.Peer} is down", down.State)),
+                .. sessions[false].Select(down => LostPeering($"the BGP peering of {host} with {down.Peer} is down", down.State)),
                 .. sessions[true].Select(up => up.Peer).Intersect(withoutBfd).Select(peer => WithoutBfd(host, peer)),
                 .. filtered.Count > 0 ? [NotAnnounced(host, filtered)] : Array.Empty<HostProblem>(),
             ];
         }
-        catch (IOException silent)
+        catch (IOException unavailable)
         {
-            return [Silenced($"{host} announces nothing by BGP", silent.Message)];
+            return [LostPeering($"{host} announces nothing by BGP", unavailable.Message)];
         }
 
-        HostProblem Silenced(string summary, string evidence) => new(host, summary, evidence, log) { HasLostPeering = true };
+        HostProblem LostPeering(string summary, string evidence) => new(host, summary, evidence, log) { HasLostPeering = true };
     }
 
     private static HostProblem WithoutBfd(string host, string peer) =>

@@ -191,15 +191,15 @@ public sealed record EtcdMemberStatus(
         }
         catch (TimeoutException)
         {
-            return Silent(name, endpoint, "it could not be asked in time") with { Unknown = true };
+            return Unavailable(name, endpoint, "it could not be asked in time") with { Unknown = true };
         }
         catch (Exception refused) when (refused is EtcdException or RpcException)
         {
-            return Silent(name, endpoint, refused.Message);
+            return Unavailable(name, endpoint, refused.Message);
         }
     }
 
-    public static EtcdMemberStatus Silent(string name, Uri endpoint, string why) =>
+    public static EtcdMemberStatus Unavailable(string name, Uri endpoint, string why) =>
         new(name, endpoint.OriginalString, Healthy: false, Leader: false, 0, 0, why);
 }
 

@@ -32,7 +32,7 @@ public sealed record EtcdSurvey(IReadOnlyList<EtcdMemberStatus> Voters, IReadOnl
             return new(expected, [], IsConfirmed: false);
         var voters = listed.Where(m => !m.IsLearner).ToList();
         var unexpected = voters.Where(m => !expected.Any(e => Is(e, m))).ToList();
-        // Nobody can tell which member is behind another URL while that is silent.
+        // Nobody can tell which member is behind another URL while that does not answer.
         var aliases = isExternal ? expected.Where(e => e.Id == 0 && !listed.Any(m => Is(e, m))).Take(unexpected.Count).ToList() : [];
         unexpected.RemoveRange(0, aliases.Count);
         var known = voters
@@ -60,7 +60,7 @@ public sealed record EtcdSurvey(IReadOnlyList<EtcdMemberStatus> Voters, IReadOnl
 
         Task<EtcdMemberStatus> AskAsync(EtcdMember member) =>
             member.ClientUrls.Count == 0
-                ? Task.FromResult(EtcdMemberStatus.Silent(NameOf(member), UrlOf(member), "it has never started"))
+                ? Task.FromResult(EtcdMemberStatus.Unavailable(NameOf(member), UrlOf(member), "it has never started"))
                 : EtcdMemberStatus.AskAsync(etcd, isExternal ? UrlOf(member).Host : member.Name, UrlOf(member), time, cancel);
     }
 
@@ -116,7 +116,7 @@ public sealed record EtcdSurvey(IReadOnlyList<EtcdMemberStatus> Voters, IReadOnl
                 using var etcd = connect([new(member.Endpoint)]);
                 return await Probe.RunAsync(etcd.Members.ListAsync, time, cancel);
             }
-            catch (Exception silent) when (silent is EtcdException or TimeoutException)
+            catch (Exception unavailable) when (unavailable is EtcdException or TimeoutException)
             {
                 // The next one may answer.
             }

@@ -56,13 +56,15 @@ internal sealed class HostsOfApi : IStatusSource
         {
             return await LookAsync(version is null ? own : api, probes, cancel);
         }
-        catch (Exception silent) when (silent is HttpRequestException or HttpOperationException or IOException or TimeoutException)
+        catch (Exception unavailable) when (unavailable.IsApiFailure)
         {
             throw new ClusterException(
-                silent is TimeoutException ? "the API could not be asked in time" : $"the API cannot be asked: {silent.ApiMessage}"
+                unavailable is TimeoutException
+                    ? "the API could not be asked in time"
+                    : $"the API cannot be asked: {unavailable.ApiMessage}"
             )
             {
-                Hint = silent is HttpOperationException { IsForbidden: true }
+                Hint = unavailable is HttpOperationException { IsForbidden: true }
                     ? $"ballast rbac reconcile{Flags}"
                     : $"see the log of the kubelet here: {_host.Paths.LogHint("kubelet")}",
             };

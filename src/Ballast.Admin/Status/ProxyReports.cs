@@ -24,7 +24,7 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Only of nodes that look healthy otherwise. Silence alone is no problem: a firewall may close the port.</summary>
+    /// <summary>Only of nodes that look healthy otherwise. A missing answer alone is no problem: a firewall may close the port.</summary>
     public async Task<List<HostProblem>> ProblemsAsync(IReadOnlyList<HostStatus> hosts, CancellationToken cancel)
     {
         var nodes = hosts.Where(host => host is { State: "running", Node: "Ready" } && IPAddress.TryParse(host.Address, out _)).ToList();
@@ -107,7 +107,7 @@ internal sealed class ProxyReports(int port = HostProxy.HealthPort, int kubeletP
                 ? new(Healthy: false, "neither it nor the kubelet listens, as after a reboot", null)
                 : null;
         }
-        catch (Exception silent) when (silent is HttpRequestException or JsonException or OperationCanceledException)
+        catch (Exception unavailable) when (unavailable is HttpRequestException or JsonException or OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
             return null;

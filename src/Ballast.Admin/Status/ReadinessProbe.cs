@@ -79,13 +79,13 @@ internal sealed record ReadinessProbe(Uri Url)
         {
             return (null, LastWords() is { Length: > 0 } words ? $"it does not listen, and has exited with: {words}" : refused.Message);
         }
-        catch (Exception silent) when (silent is HttpRequestException or TimeoutException)
+        catch (Exception unavailable) when (unavailable is HttpRequestException or TimeoutException)
         {
             return (
                 null,
-                silent is TimeoutException or { InnerException: SocketException { SocketErrorCode: SocketError.TimedOut } }
+                unavailable is TimeoutException or { InnerException: SocketException { SocketErrorCode: SocketError.TimedOut } }
                     ? $"{url.Authority} does not answer in time"
-                    : silent.ApiMessage
+                    : unavailable.ApiMessage
             );
         }
     }

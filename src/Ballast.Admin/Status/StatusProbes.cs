@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Ballast.Client;
-using k8s.Autorest;
 
 namespace Ballast.Admin.Status;
 
@@ -27,12 +26,13 @@ public sealed class StatusProbes(TimeProvider time, CancellationToken cancel)
         {
             return await Probe.RunAsync(ask, time, cancel);
         }
-        catch (Exception silent)
-            when (silent is HttpRequestException or HttpOperationException or IOException or TimeoutException or JsonException)
+        catch (Exception unavailable) when (unavailable.IsApiFailure || unavailable is JsonException)
         {
             lock (_unanswered)
                 _unanswered.Add(
-                    silent is TimeoutException ? $"{whom} could not be asked in time" : $"{whom} cannot be asked: {silent.ApiMessage}"
+                    unavailable is TimeoutException
+                        ? $"{whom} could not be asked in time"
+                        : $"{whom} cannot be asked: {unavailable.ApiMessage}"
                 );
             return otherwise;
         }

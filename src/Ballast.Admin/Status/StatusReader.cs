@@ -50,7 +50,7 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
             HostProblems = [.. proxies.Concat(await local).Concat(await servers).Concat(seen.HostProblems).DistinctBy(p => p.Summary)],
             Observed =
             [
-                .. probes.Unanswered.Select(silence => new Problem(HealthChecks.Endpoint, silence) { IsUnknown = true }),
+                .. probes.Unanswered.Select(noAnswer => new Problem(HealthChecks.Endpoint, noAnswer) { IsUnknown = true }),
                 .. Restore(),
                 .. await clocks,
                 .. seen.Observed,
@@ -100,10 +100,13 @@ public sealed class StatusReader(IStatusSource source, TimeProvider time)
         {
             return await source.LookAsync(probes, cancel);
         }
-        catch (ClusterException silent)
+        catch (ClusterException unavailable)
         {
             var causes = (await local).Select(problem => $"; {problem.Summary} ({problem.Evidence})");
-            throw new ClusterException(silent.Message + string.Concat(causes), silent.ExitCode, silent) { Hint = silent.Hint };
+            throw new ClusterException(unavailable.Message + string.Concat(causes), unavailable.ExitCode, unavailable)
+            {
+                Hint = unavailable.Hint,
+            };
         }
     }
 

@@ -1,5 +1,4 @@
 using Ballast.Client;
-using k8s.Autorest;
 
 namespace Ballast.Admin.Upgrades;
 
@@ -7,8 +6,7 @@ namespace Ballast.Admin.Upgrades;
 internal static class ChangeFailure
 {
     public static bool Is(Exception e, CancellationToken cancel) =>
-        !cancel.IsCancellationRequested
-        && e is ClusterException or IOException or UnauthorizedAccessException or HttpRequestException or HttpOperationException;
+        !cancel.IsCancellationRequested && (e.IsHttpFailure || e is ClusterException or IOException or UnauthorizedAccessException);
 
     /// <returns>Why the work has failed; null if it has not.</returns>
     public static async Task<string?> OfAsync(Func<Task> work, CancellationToken cancel)

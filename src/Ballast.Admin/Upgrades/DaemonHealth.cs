@@ -27,12 +27,12 @@ internal sealed class DaemonHealth(HostTarget target, RolloutScope scope, ApiCli
     private async Task<bool> WithoutNodeAsync(CancellationToken cancel)
     {
         var poll = new Poll(PollEvery, Timeout, time);
-        return await poll.UntilAsync(() => WorksAsync(cancel), cancel)
-            ? true
-            : throw new ClusterException($"the {target.Daemon.Name} was not healthy {poll.Within}")
-            {
-                Hint = $"see its log: {new DaemonOutput(target.Host.Paths, target.Daemon.Name).Command}; then run the command again",
-            };
+        if (await poll.UntilAsync(() => WorksAsync(cancel), cancel))
+            return true;
+        throw new ClusterException($"the {target.Daemon.Name} was not healthy {poll.Within}")
+        {
+            Hint = $"see its log: {new DaemonOutput(target.Host.Paths, target.Daemon.Name).Command}; then run the command again",
+        };
     }
 
     /// <summary>Asks this very load balancer. The API may answer through another one, which is the next to be restarted.</summary>

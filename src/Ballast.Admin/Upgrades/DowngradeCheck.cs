@@ -37,7 +37,7 @@ internal sealed class DowngradeCheck(string kubeconfig, ISteps steps)
             {
                 return (await api.GetAsync<Report>(PathOf(wanted), cancel)).Items;
             }
-            catch (Exception e) when (e is HttpRequestException or k8s.Autorest.HttpOperationException)
+            catch (Exception e) when (e.IsApiFailure)
             {
                 failure = $"{server.Host}: {e.ApiMessage}";
             }

@@ -18,7 +18,7 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
 
     private const int MaxAnswerBytes = 32 * 1024 * 1024;
 
-    private static readonly TimeSpan SuspiciousSilence = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SuspiciousDelay = TimeSpan.FromSeconds(2);
 
     private HttpClient? _http;
 
@@ -99,7 +99,7 @@ internal sealed class WebhookClient(JsonObject config, TimeSpan timeout, Backend
             )
         {
             // If the host is gone, each idle connection to it would swallow one more request.
-            if (content.WasSent && time.GetElapsedTime(started) >= SuspiciousSilence)
+            if (content.WasSent && time.GetElapsedTime(started) >= SuspiciousDelay)
                 _http = null;
             cancel.ThrowIfCancellationRequested();
             var isTimeout = failure is OperationCanceledException;

@@ -26,6 +26,9 @@ internal static class LeaseHeaders
         if (lease.Split('/') is not [{ Length: > 0 } ns, { Length: > 0 } name] || holder.Length == 0)
             throw StatusException.BadRequest($"the header {Lease} must be NAMESPACE/NAME of a Lease, and {Holder} its holder's identity");
         request.HttpContext.Response.Headers[Lease] = "fenced";
-        return new(catalog.Find(Leases)?.Objects ?? throw StatusException.ServiceUnavailable("leases are not served"), ns, name, holder);
+        var leases = catalog.Find(Leases)?.Objects;
+        if (leases is null)
+            throw StatusException.ServiceUnavailable("leases are not served");
+        return new LeaseFence(leases, ns, name, holder);
     }
 }

@@ -3,17 +3,17 @@ using Ballast.ApiServer.Storage;
 
 namespace Ballast.ApiServer.Registry;
 
-/// <summary>
-/// The one etcd transaction of an admitted write, with all that must hold for it:
-/// <code>
-/// release the permit for large objects → the rest is etcd's work
-/// charge the quotas, if it uses any    → their new usage is written with it, if they have not changed
-/// read the client's Lease, if fenced   → it is written only while the client holds that
-/// commit                               → a quota or the Lease has changed: read that one again, and commit again
-/// </code>
-/// A dry run differs from a real write only here.
-/// Any other failure is the caller's: the object has changed, or one of <see cref="Conditions"/> does not hold.
-/// </summary>
+/// <summary>Commits an admitted write as one etcd transaction, together with all that must hold for it.</summary>
+/// <remarks>
+/// Besides the object, the transaction may have:
+/// <list type="bullet">
+/// <item>The new usage of the quotas that the write is charged to, on the condition that they have not changed.</item>
+/// <item>The condition that a fenced client still holds its Lease.</item>
+/// </list>
+/// If a quota, the Lease or an allocation has changed, it is read again, and the transaction is sent again. Any other failure goes to the
+/// caller: the object has changed, or one of <see cref="Conditions"/> does not hold. A dry run differs from a real write only in this
+/// class.
+/// </remarks>
 internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceRequest Request)
 {
     public IReadOnlyList<WriteCondition> Conditions { get; init; } = [];
@@ -28,15 +28,23 @@ internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceR
     /// <exception cref="ApiMachinery.Objects.StatusException">The client does not hold its Lease, or a quota has run out.</exception>
     public Task<T> CommitAsync<T>(Func<IObjectWriter, Task<T>> write, CancellationToken cancel)
     {
+        // The permit limits this server's work on large objects. What remains is waiting for etcd.
         Request.Permit?.Dispose();
         if (Request.DryRun)
             return write(Objects.DryRun());
-        var all = Request.Author is { } user ? [.. Conditions, WriteCondition.By(user)] : Conditions;
-        return Charge is null && Request.Fence is null
-            ? write(all.Count == 0 ? Objects : Objects.While(all))
-            : (this with { Conditions = all }).CommitGuardedAsync(write, cancel);
+
+        var conditions = Conditions;
+        if (Request.Author is not null)
+            conditions = [.. conditions, WriteCondition.By(Request.Author)];
+
+        if (Charge is not null || Request.Fence is not null)
+            return CommitWithQuotasAndFenceAsync(write, conditions, cancel);
+        if (conditions.Count > 0)
+            return write(Objects.While(conditions));
+        return write(Objects);
     }
 
+    /// <summary>Commits a write together with what it allocates or releases, such as a Service's address and ports.</summary>
     /// <param name="document">Null for a deletion. It stays as it is.</param>
     /// <param name="commit">Gets this transaction with the effects, and the document with its allocations.</param>
     public async Task<T> WithEffectsAsync<T>(
@@ -51,25 +59,24 @@ internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceR
         {
             var began = Time.GetTimestamp();
             var completed = document?.DeepClone().AsObject();
-            var changes = await effects.PrepareAsync(Request, completed, old, cancel);
+            var allocations = await effects.PrepareAsync(Request, completed, old, cancel);
+            var transaction = this with { Conditions = [.. Conditions, .. allocations] };
             try
             {
-                return await commit(
-                    this with
-                    {
-                        Conditions = [.. Conditions, .. changes],
-                    },
-                    completed is null ? default : StoredUpdates.Encode(completed)
-                );
+                return await commit(transaction, completed is null ? default : StoredUpdates.Encode(completed));
             }
-            catch (StorageException taken) when (taken.Error == StorageError.ConditionFailed && changes.Contains(taken.Condition))
+            catch (StorageException taken) when (taken.Error == StorageError.ConditionFailed && allocations.Contains(taken.Condition))
             {
-                await BackOffAsync(began, cancel); // another write has allocated or released first
+                await BackOffAsync(began, cancel); // Another write has allocated or released first.
             }
         }
     }
 
-    private async Task<T> CommitGuardedAsync<T>(Func<IObjectWriter, Task<T>> write, CancellationToken cancel)
+    private async Task<T> CommitWithQuotasAndFenceAsync<T>(
+        Func<IObjectWriter, Task<T>> write,
+        IReadOnlyList<WriteCondition> conditions,
+        CancellationToken cancel
+    )
     {
         using var quotaLock = Charge is null ? null : await Charge.LockAsync(cancel);
         IReadOnlyList<WriteCondition>? quotas = null;
@@ -78,24 +85,38 @@ internal readonly record struct WriteTransaction(IObjectStore Objects, ResourceR
         {
             var began = Time.GetTimestamp();
             quotas ??= Charge is null ? [] : await Charge.PrepareAsync(cancel);
-            WriteCondition? lease = Request.Fence is { } fence ? await fence.ConditionAsync(leaseFailures, cancel) : null;
+
+            // The Lease is the first condition, so that it is the one reported if several fail.
+            WriteCondition? lease = null;
+            List<WriteCondition> all = [];
+            if (Request.Fence is not null)
+            {
+                lease = await Request.Fence.ConditionAsync(leaseFailures, cancel);
+                all.Add(lease.Value);
+            }
+            all.AddRange(conditions);
+            all.AddRange(quotas);
+
             try
             {
-                return await write(Objects.While(lease is { } held ? [held, .. Conditions, .. quotas] : [.. Conditions, .. quotas]));
+                return await write(Objects.While(all));
             }
             catch (StorageException failed) when (failed.Error == StorageError.ConditionFailed && failed.Condition == lease)
             {
-                leaseFailures++;
+                leaseFailures++; // The Lease was renewed or has a new holder. The next round finds out which.
             }
             catch (StorageException failed) when (failed.Error == StorageError.ConditionFailed && quotas.Contains(failed.Condition))
             {
-                quotas = null; // another server or the controller has written a quota
+                quotas = null; // Another server or the controller has written a quota.
                 await BackOffAsync(began, cancel);
             }
         }
     }
 
-    /// <summary>Two writers that wait equally long for a slow etcd keep their distance, and the same one would lose every time.</summary>
+    /// <summary>
+    /// Waits for a random part of the time that the attempt took. Two writers whose attempts take equally long would otherwise stay in
+    /// step, and the one that is a little behind would lose every time.
+    /// </summary>
     private Task BackOffAsync(long began, CancellationToken cancel) =>
         Task.Delay(Time.GetElapsedTime(began) * Random.Shared.NextDouble(), Time, cancel);
 }

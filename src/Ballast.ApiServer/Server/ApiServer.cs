@@ -98,14 +98,16 @@ public sealed class ApiServer : IAsyncDisposable
         _etcd = embedding?.Store ?? EtcdClients.OfMain(options, context.Time);
         _storage = StorageOn(_etcd);
         _stores = new(_storage, _etcd.KeyValues, overrides, StorageOn);
-        _isolation = new(EtcdSilence, _clients.SendAllAway, context.Time, context.Logs.CreateLogger<Isolation>());
+        _isolation = new(EtcdUnavailableFor, _clients.SendAllAway, context.Time, context.Logs.CreateLogger<Isolation>());
 
         // The order is that of their needs. Stores use admission and admission reads stores, so a store is only made when it is served.
         _catalog = new ResourceCatalog(MakeStore) { Version = options.KubernetesVersion };
         var security = options.ToAuthentication();
         _authentication = new ServerAuthentication(security, _catalog, context.Time, context.Logs);
         _authorization = new ServerAuthorization(options.AuthorizationModes, _catalog, context.Time, context.Logs, options.Authorization);
-        (_certificates, var issuance) = embedding is null && _authentication.Certificates is { } clients ? Record(clients) : default;
+        IssuanceRecorder? issuance = null;
+        if (embedding is null && _authentication.Certificates is { } clients)
+            (_certificates, issuance) = Record(clients);
         var plugins = new AdmissionConfiguration(options.AdmissionControlConfigFile, context);
         _extensions = new ServerExtensions(options, security.RequestHeader, plugins, _catalog, _authorization.Authorizer, context);
         _admission = MakeAdmission(plugins);
@@ -310,47 +312,53 @@ public sealed class ApiServer : IAsyncDisposable
 
     private HandlerChain MakeHandlerChain(AuthenticationOptions security, FeatureGates gates, RequestInterceptor? interceptor)
     {
+        var resources = new ResourceHandlers(_catalog, _admission, _options.MinRequestTimeout, _context.Time, gates);
+        var router = new RequestRouter(MakePathRoutes(security), resources)
+        {
+            Incomplete = () => _customResources.NotReadyBecause ?? _extensions.Aggregator.NotReadyBecause,
+            Extensions = _extensions.Aggregator.Route,
+            Interceptor = interceptor,
+        };
+        return new HandlerChain(MakeAccessControl(gates), MakeRequestLimits(), router, _lifecycle, _context.Time, LogOf<HandlerChain>())
+        {
+            GoAway = new GoAwayChance(_options.GoAwayChance, Random.Shared),
+            Staleness = new StalenessGuard(resources, _isolation, _storage.Freshness),
+            Auditor = _auditor,
+            Tracing = _tracing,
+        };
+    }
+
+    private AccessControl MakeAccessControl(FeatureGates gates)
+    {
+        var impersonation = new Impersonation(_authorization.Authorizer)
+        {
+            AllowsConstrained = gates.IsEnabled(KnownFeatures.ConstrainedImpersonation),
+        };
+        return new AccessControl(_authentication.Authenticator, impersonation, _authorization.Authorizer)
+        {
+            LimitsUnauthenticated = gates.IsEnabled(KnownFeatures.Http2Mitigation),
+            Certificates = _certificates,
+        };
+    }
+
+    private RequestLimits MakeRequestLimits()
+    {
+        // Priority and fairness takes the place of the plain limits.
+        var inFlight = _flowControl is null
+            ? new InFlightLimits(_options.MaxRequestsInFlight, _options.MaxMutatingRequestsInFlight)
+            : new InFlightLimits(0, 0);
+        return new RequestLimits(inFlight, _options.RequestTimeout, _context.Time) { FlowControl = _flowControl };
+    }
+
+    private PathRoutes MakePathRoutes(AuthenticationOptions security)
+    {
         var address = $"{_options.AdvertiseAddress}:{_options.SecurePort}";
         var discovery = new DiscoveryEndpoints(_catalog, _extensions.Aggregator.Apis, address)
         {
             Unestablished = () => _customResources.Unestablished,
             CatchUpAsync = TryCatchUpAsync,
         };
-        var impersonation = new Impersonation(_authorization.Authorizer)
-        {
-            AllowsConstrained = gates.IsEnabled(KnownFeatures.ConstrainedImpersonation),
-        };
-        // Priority and fairness takes the place of the plain limits.
-        var limits = _flowControl is null
-            ? new InFlightLimits(_options.MaxRequestsInFlight, _options.MaxMutatingRequestsInFlight)
-            : new(0, 0);
-        var paths = new PathRoutes(Routes(discovery, new IssuerDiscovery(security.ServiceAccounts, address)), () => discovery.Paths);
-        var resources = new ResourceHandlers(_catalog, _admission, _options.MinRequestTimeout, _context.Time, gates);
-        return new HandlerChain(
-            _authentication.Authenticator,
-            impersonation,
-            _authorization.Authorizer,
-            new GoAwayChance(_options.GoAwayChance, Random.Shared),
-            limits,
-            paths,
-            resources,
-            incomplete: () => _customResources.NotReadyBecause ?? _extensions.Aggregator.NotReadyBecause,
-            _lifecycle,
-            _options.RequestTimeout,
-            _context.Time,
-            LogOf<HandlerChain>()
-        )
-        {
-            LimitsUnauthenticated = gates.IsEnabled(KnownFeatures.Http2Mitigation),
-            Auditor = _auditor,
-            Interceptor = interceptor,
-            Freshness = _storage.Freshness,
-            Certificates = _certificates,
-            Isolation = _isolation,
-            Tracing = _tracing,
-            FlowControl = _flowControl,
-            Extensions = _extensions.Aggregator.Route,
-        };
+        return new PathRoutes(Routes(discovery, new IssuerDiscovery(security.ServiceAccounts, address)), () => discovery.Paths);
     }
 
     private WebApplication MakeWebServer(HandlerChain chain, bool isEmbedded)
@@ -371,7 +379,12 @@ public sealed class ApiServer : IAsyncDisposable
     }
 
     /// <summary>Of the etcds that <c>/readyz</c> checks.</summary>
-    private TimeSpan EtcdSilence() => new(Math.Max(_storage.Silence.Ticks, _stores.OfLeases?.Silence.Ticks ?? 0));
+    private TimeSpan EtcdUnavailableFor()
+    {
+        var main = _storage.UnavailableFor;
+        var ofLeases = _stores.OfLeases?.UnavailableFor ?? TimeSpan.Zero;
+        return main > ofLeases ? main : ofLeases;
+    }
 
     private (CertificateLedger?, IssuanceRecorder?) Record(ClientCertificateAuthenticator clients)
     {

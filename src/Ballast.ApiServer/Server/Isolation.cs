@@ -3,18 +3,18 @@ using Microsoft.Extensions.Logging;
 namespace Ballast.ApiServer.Server;
 
 /// <summary>
-/// A server that has lost etcd while its peers have it sends its clients away: their watches would stay open and silent. It cannot tell
-/// that from a lost quorum by itself. A load balancer can, and says so with <c>POST /goaway?ejected=true</c>. Safe for concurrent use.
+/// A server that has lost etcd while its peers have it sends its clients away: their watches would stay open, without events. It cannot
+/// tell that from a lost quorum by itself. A load balancer can, and says so with <c>POST /goaway?ejected=true</c>. Safe for concurrent use.
 /// </summary>
-/// <param name="silence">For how long etcd has not answered this server. Nobody is believed while it does.</param>
+/// <param name="etcdUnavailableFor">For how long etcd has not answered this server. While it answers, no balancer is believed.</param>
 /// <param name="sendAllAway">Ends all connections in order.</param>
-internal sealed class Isolation(Func<TimeSpan> silence, Action sendAllAway, TimeProvider time, ILogger log)
+internal sealed class Isolation(Func<TimeSpan> etcdUnavailableFor, Action sendAllAway, TimeProvider time, ILogger log)
 {
     /// <summary>By then it has left the Service. The others may fail too, and then its cache is better than nothing.</summary>
     private static readonly TimeSpan Longest = 2 * KubernetesService.LeaseTtl;
 
     /// <summary>Less than a load balancer waits.</summary>
-    private static readonly TimeSpan LeastSilence = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShortestOutage = TimeSpan.FromSeconds(1);
 
     private Notice? _notice;
 
@@ -24,8 +24,10 @@ internal sealed class Isolation(Func<TimeSpan> silence, Action sendAllAway, Time
         {
             if (Volatile.Read(ref _notice) is not { } notice)
                 return false;
-            // A silence that began after the notice is another outage.
-            if (time.GetElapsedTime(notice.At) is var age && age < Longest && silence() > age)
+
+            // An outage that began after the notice is another one.
+            var age = time.GetElapsedTime(notice.At);
+            if (age < Longest && etcdUnavailableFor() > age)
                 return true;
             if (Interlocked.CompareExchange(ref _notice, null, notice) == notice)
                 log.LogInformation("No longer sending clients away");
@@ -37,7 +39,8 @@ internal sealed class Isolation(Func<TimeSpan> silence, Action sendAllAway, Time
     /// <returns>Whether it is isolated.</returns>
     public bool Ejected(string by)
     {
-        if (!IsIsolated && silence() >= LeastSilence && Interlocked.CompareExchange(ref _notice, new(time.GetTimestamp()), null) is null)
+        var isBelieved = !IsIsolated && etcdUnavailableFor() >= ShortestOutage;
+        if (isBelieved && Interlocked.CompareExchange(ref _notice, new Notice(time.GetTimestamp()), null) is null)
         {
             log.LogWarning("Sending all clients away: etcd does not answer here, and {User} reaches a server that is ready", by);
             sendAllAway();

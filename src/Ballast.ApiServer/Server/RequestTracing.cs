@@ -48,7 +48,7 @@ internal sealed class RequestTracing : IDisposable
         }
         catch (Exception gone) when (gone is OperationCanceledException or IOException)
         {
-            return; // The client stayed silent, or has left.
+            return; // The client has sent nothing, or has left.
         }
         await next(connection);
     }

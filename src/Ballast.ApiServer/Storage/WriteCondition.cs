@@ -17,6 +17,7 @@ public readonly record struct WriteCondition(string Key, long Version, Replaceme
     /// <summary>Which other versions will do, where the object is read and checked outside the transaction.</summary>
     internal Func<StoredObject, bool>? Accepts { get; init; }
 
+    /// <summary>It is no real condition, but carries the write's author: see <see cref="By"/>. Its key is then a user's name.</summary>
     public bool IsAuthor => Version == Etcd.KeyRevision.Any;
 
     internal WriteCondition WhileStartsWith(byte[] prefix) =>

@@ -16,14 +16,14 @@ internal sealed class WriteEpoch(IKeyValues etcd)
 
     private long _current;
 
-    /// <summary>The epoch as this server knows it; 0 before the first write.</summary>
+    /// <summary>The epoch as this server knows it: the revision of that key, or 0 if it knows of none.</summary>
     public KeyRevision Current => new(Key, Volatile.Read(ref _current));
 
     /// <summary>Adopts the epoch reported by a rejected write, even an older one: etcd may have been restored from a snapshot.</summary>
-    public void Saw(long revision) => Volatile.Write(ref _current, revision);
+    public void Adopt(long revision) => Volatile.Write(ref _current, revision);
 
     /// <summary>Ends the epoch that a write was sent in, unless someone has done so.</summary>
-    /// <returns>A revision before which that write was carried out, if ever.</returns>
+    /// <returns>A revision after which that write can no longer be committed.</returns>
     /// <exception cref="EtcdException">It is unknown whether the epoch has ended.</exception>
     public async Task<long> EndAsync(long epoch, CancellationToken cancel)
     {
@@ -32,12 +32,15 @@ internal sealed class WriteEpoch(IKeyValues etcd)
             try
             {
                 var result = await etcd.PutIfModRevisionAsync(Key, epoch, ReadOnlyMemory<byte>.Empty, 0, cancel).ConfigureAwait(false);
-                Saw(result.Succeeded ? result.Revision : result.Current?.ModRevision ?? 0);
+                if (result.Succeeded)
+                    Adopt(result.Revision);
+                else
+                    Adopt(result.Current?.ModRevision ?? 0); // Another server, or our last attempt, has ended it.
                 return result.Revision;
             }
             catch (EtcdException e) when (e.Error is EtcdError.Unknown && attempt < MaxAttempts)
             {
-                // Whether this one was carried out does not matter: the next one finds out.
+                // It does not matter whether this attempt was committed: if so, the next one fails its comparison.
             }
         }
     }

@@ -50,7 +50,7 @@ internal sealed class AddOnSurveyor(AddOnSet addOns, HostAgents cluster)
         {
             return node.Facts!.IsFinished ? await cluster[node.Name].AskAsync(new ListImageArchives(), cancel) : [];
         }
-        catch (Exception silent) when (silent is ClusterException or IOException)
+        catch (Exception unavailable) when (unavailable is ClusterException or IOException)
         {
             return []; // An earlier step may repair its runtime. If not, the step that loads them says what is wrong.
         }
@@ -100,9 +100,9 @@ internal sealed class AddOnSurveyor(AddOnSet addOns, HostAgents cluster)
                     : new ChartCluster(await cluster.KubeconfigAsync(cancel));
             return await ApiFailures.TranslateAsync(() => CompareAsync(survey, new(addOns, api), installed, cancel));
         }
-        catch (Exception silent) when (silent is ClusterException or IOException or TimeoutException)
+        catch (Exception unavailable) when (unavailable is ClusterException or IOException or TimeoutException)
         {
-            var sentence = $"the releases of Helm are left as they are: {silent.Message}";
+            var sentence = $"the releases of Helm are left as they are: {unavailable.Message}";
             var facts = addOns.Charts.Count > 0 ? unknown with { Skipped = [sentence] } : unknown with { Warnings = [sentence] };
             return (facts, await ManifestsAsync(survey, facts.Holdings, cancel));
         }

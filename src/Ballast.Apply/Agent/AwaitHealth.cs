@@ -15,20 +15,20 @@ internal sealed record AwaitHealth(TimeSpan Timeout) : Request<ClusterHealth>
     {
         var reader = new StatusReader(new MachineHostSet(agent.Paths, agent.Program, agent.Time).StatusSource, agent.Time);
         var poll = new Poll(PollEvery, Timeout, agent.Time);
-        ClusterHealth health;
-        do
+        return await poll.ReadUntilAsync(() => ReadAsync(reader, cancel), health => health.Problems.Count == 0, cancel);
+    }
+
+    private static async Task<ClusterHealth> ReadAsync(StatusReader reader, CancellationToken cancel)
+    {
+        try
         {
-            try
-            {
-                var status = await reader.ReadAsync(cancel);
-                health = new(status.Budget.MayFail, status.Budget.Summary, ProblemsOf(status), Quarantine.Is(status.Remediation.Pause));
-            }
-            catch (ClusterException silent)
-            {
-                health = new(FailureBudget.None.MayFail, FailureBudget.None.Summary, [silent.Message]);
-            }
-        } while (health.Problems.Count > 0 && await poll.NextAsync(cancel));
-        return health;
+            var status = await reader.ReadAsync(cancel);
+            return new(status.Budget.MayFail, status.Budget.Summary, ProblemsOf(status), Quarantine.Is(status.Remediation.Pause));
+        }
+        catch (ClusterException unavailable)
+        {
+            return new(FailureBudget.None.MayFail, FailureBudget.None.Summary, [unavailable.Message]);
+        }
     }
 
     /// <summary>A part that is short of members is often only slow to start, so <c>status</c> names no problem for it.</summary>

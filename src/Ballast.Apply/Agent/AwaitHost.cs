@@ -14,20 +14,20 @@ internal sealed record AwaitHost(string Address, HostVerdict Verdict, TimeSpan T
     protected override async Task<string> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         var reader = new StatusReader(new MachineHostSet(agent.Paths, agent.Program, agent.Time).StatusSource, agent.Time);
-        var poll = new Poll(TimeSpan.FromSeconds(1), Timeout, agent.Time);
         var judge = new HostJudge(Address);
-        string? objection;
-        do
+        var poll = new Poll(TimeSpan.FromSeconds(1), Timeout, agent.Time);
+        return await poll.UntilHealthyAsync(FindObjectionAsync, cancel) ?? "";
+
+        async Task<string?> FindObjectionAsync()
         {
             try
             {
-                objection = judge.Objection(Verdict, await reader.ReadAsync(cancel));
+                return judge.Objection(Verdict, await reader.ReadAsync(cancel));
             }
-            catch (ClusterException silent)
+            catch (ClusterException unavailable)
             {
-                objection = silent.Message;
+                return unavailable.Message;
             }
-        } while (objection is not null && await poll.NextAsync(cancel));
-        return objection ?? "";
+        }
     }
 }

@@ -14,12 +14,8 @@ internal sealed record AwaitIngress(TimeSpan Timeout) : Request<IngressState>
     protected override async Task<IngressState> RunAsync(HostAgent agent, CancellationToken cancel)
     {
         using var api = agent.Api();
-        IngressState state = null!;
-        await new Poll(TimeSpan.FromSeconds(1), Timeout, agent.Time).UntilAsync(
-            async () => (state = await ReadAsync(api, cancel)).Problem is null,
-            cancel
-        );
-        return state;
+        var poll = new Poll(TimeSpan.FromSeconds(1), Timeout, agent.Time);
+        return await poll.ReadUntilAsync(() => ReadAsync(api, cancel), state => state.Problem is null, cancel);
     }
 
     private static async Task<IngressState> ReadAsync(ApiClient api, CancellationToken cancel)

@@ -18,11 +18,12 @@ internal sealed record CheckEndpoint(string Host, int Port, TimeSpan Timeout) : 
     {
         using var http = Readyz.TrustingClient(agent.Paths.Pki("ca.crt"));
         var poll = new Poll(PollEvery, Timeout, agent.Time);
-        while (true)
+        return await poll.ReadUntilAsync(AskAllAsync, found => found.Any(address => address.Error is null), cancel);
+
+        async Task<EndpointAddress[]> AskAllAsync()
         {
-            var found = await Task.WhenAll((await ResolveAsync(cancel)).Select(address => AskAsync(http, address, cancel)));
-            if (found.Any(address => address.Error is null) || !await poll.NextAsync(cancel))
-                return found;
+            var addresses = await ResolveAsync(cancel);
+            return await Task.WhenAll(addresses.Select(address => AskAsync(http, address, cancel)));
         }
     }
 

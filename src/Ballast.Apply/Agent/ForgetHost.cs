@@ -78,7 +78,7 @@ internal sealed record ForgetHost(KnownHost Host, bool Answers) : Request<bool>
         if (await FindAsync() is null)
             return false;
         if (!Answers)
-            await new SilentMember(etcd, agent.Steps, agent.Time).WaitUntilRemovableAsync(id, cancel);
+            await new UnresponsiveMember(etcd, agent.Steps, agent.Time).WaitUntilRemovableAsync(id, cancel);
         if (await FindAsync() is { Healthy: true } back)
             throw new ClusterException($"the etcd member {back.Called} is healthy again, so it was not removed");
         await membership.RemoveAsync(id, cancel);

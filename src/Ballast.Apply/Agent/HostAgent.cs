@@ -6,7 +6,6 @@ using Ballast.ApiMachinery.Serialization;
 using Ballast.Apply.AddOns;
 using Ballast.Client;
 using Ballast.Etcd;
-using k8s.Autorest;
 
 namespace Ballast.Apply.Agent;
 
@@ -72,9 +71,11 @@ public sealed class HostAgent(HostPaths paths, string program, ISteps steps, Tim
         {
             return await request.AnswerAsync(this, cancel);
         }
-        catch (Exception silent) when (silent is HttpOperationException or HttpRequestException or EtcdException)
+        catch (Exception unavailable) when (unavailable.IsHttpFailure || unavailable is EtcdException)
         {
-            throw new ClusterException($"{(silent is EtcdException ? "etcd" : "the API")} refused or did not answer: {silent.ApiMessage}");
+            throw new ClusterException(
+                $"{(unavailable is EtcdException ? "etcd" : "the API")} refused or did not answer: {unavailable.ApiMessage}"
+            );
         }
         catch (Exception late) when (late is OperationCanceledException or TimeoutException && !cancel.IsCancellationRequested)
         {

@@ -8,10 +8,7 @@ namespace Ballast.Apply.Charts;
 internal sealed partial class Helm
 {
     /// <summary>A Helm that outlived a killed run would work on its release beside that of the next run.</summary>
-    private const string EndingWithParent = """
-        (while kill -0 $$; do kill -0 $PPID || kill -9 $$; sleep 1; done) </dev/null >/dev/null 2>&1 &
-        exec "$@"
-        """;
+    private static string EndingWithParent => EmbeddedScript.Read(typeof(Helm), "end-with-parent.sh");
 
     /// <summary>The first with <c>--take-ownership</c>.</summary>
     private static readonly Version Oldest = new(3, 17);

@@ -4,7 +4,6 @@ using Ballast.ApiMachinery.Objects;
 using Ballast.Apply.AddOns;
 using Ballast.Apply.Facts;
 using Ballast.Client;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Apply.Charts;
@@ -187,9 +186,9 @@ internal sealed class ReleaseSteps(ChartStore store, ChartCluster cluster)
             foreach (var workload in workloads)
                 reasons.Add(await new PodReasons(cluster.Api).FindAsync(workload.Name, PodsOf(workload), cancel));
         }
-        catch (Exception silent) when (silent is HttpOperationException or HttpRequestException)
+        catch (Exception unavailable) when (unavailable.IsApiFailure)
         {
-            reasons.Add($"its pods cannot be read: {silent.ApiMessage}"); // The rollback matters more.
+            reasons.Add($"its pods cannot be read: {unavailable.ApiMessage}"); // The rollback matters more.
         }
         return reasons.OfType<string>().Distinct().Take(MostReasons);
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Rollouts;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Machines;
 
@@ -14,16 +15,7 @@ internal sealed class ApplyLock(TimeProvider time) : IAsyncDisposable
     private const int LeaseSeconds = 30;
 
     /// <summary>Prints the lease if it is another's.</summary>
-    private const string Take = """
-        file=$1 me=$2 dead=$3 seconds=$4
-        exec 9>>"$file"
-        flock 9
-        now=$(cut -d. -f1 /proc/uptime)
-        read -r until holder <"$file" || true
-        if [ -z "$holder" ] || [ "$holder" = "$me" ] || [ "$holder" = "$dead" ] || [ "$until" -le "$now" ]
-        then echo "$((now + seconds)) $me" >"$file"
-        else echo "$until $holder"; fi
-        """;
+    private static string Take => EmbeddedScript.Read(typeof(ApplyLock), "take-lock.sh");
 
     private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(6);
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
@@ -90,7 +82,7 @@ internal sealed class ApplyLock(TimeProvider time) : IAsyncDisposable
                     return;
                 }
             }
-            catch (Exception silent) when (silent is IOException or ClusterException)
+            catch (Exception unavailable) when (unavailable is IOException or ClusterException)
             {
                 // The host is away. Its lease runs out by itself, and the other control planes still have theirs.
             }

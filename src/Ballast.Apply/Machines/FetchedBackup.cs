@@ -78,7 +78,7 @@ internal sealed class FetchedBackup : IDisposable
         }
     }
 
-    /// <summary>Where the file is silent, a restored cluster stays what it was, and does not get the defaults of a new one.</summary>
+    /// <summary>Where the file says nothing, a restored cluster stays what it was, and does not get the defaults of a new one.</summary>
     public ClusterFile Complete(ClusterFile file) =>
         Configuration is not { } old
             ? file

@@ -3,6 +3,7 @@ using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Machines;
 
@@ -14,54 +15,16 @@ internal sealed class Installation(Machine machine)
 {
     public const string Folder = InstalledBuilds.Folder;
 
-    private const string Probe = """
-        for tool in flock tar gzip; do
-          command -v $tool >/dev/null || { echo "it lacks the program $tool: install that first" >&2; exit 1; }
-        done
-        [ -d /run/systemd/system ] || { echo "systemd does not run on it" >&2; exit 1; }
-        folder=$1
-        until [ -d "$folder" ]; do folder=$(dirname "$folder"); done
-        if findmnt -no OPTIONS -T "$folder" 2>/dev/null | tail -n 1 | grep -qw noexec; then
-          mount=$(findmnt -no TARGET -T "$folder" | tail -n 1)
-          echo "$mount is mounted noexec, so ballast cannot run from $(dirname "$1"):" \
-            "run mount -o remount,exec $mount, and take noexec out of its line in /etc/fstab" >&2
-          exit 1
-        fi
-        uname -m
-        if [ ! -x "$1/ballast" ]; then echo absent
-        elif [ "$(readlink -f /usr/bin/ballast)" = "$(readlink -f "$1/ballast")" ]; then echo default
-        else echo present; fi
-        """;
+    private static string Probe => EmbeddedScript.Read(typeof(Installation), "probe-installation.sh");
 
     /// <summary>Also clears away what killed runs have left.</summary>
-    private const string Unpack = """
-        umask 022
-        find "$(dirname "$1")" -maxdepth 1 -name '.upload-*' -mmin +180 -exec rm -rf {} +
-        tar -xzmf "$1/program.tar.gz" -C "$1" --no-same-owner
-        rm "$1/program.tar.gz"
-        """;
+    private static string Unpack => EmbeddedScript.Read(typeof(Installation), "unpack-program.sh");
 
     /// <summary>A program may be executable, and still be denied.</summary>
-    private const string TryProgram = $$"""
-        why=$("$1" --version 2>&1 >/dev/null) && exit
-        why=$(echo "$why" | head -n 1)
-        ! systemctl is-active --quiet fapolicyd 2>/dev/null || why="$why; {{Fapolicyd.Advice}}"
-        echo "ballast cannot run on it: $why" >&2
-        exit 1
-        """;
+    private static string TryProgram =>
+        EmbeddedScript.Read(typeof(Installation), "try-program.sh", new() { ["advice"] = Fapolicyd.Advice });
 
-    private const string Commit = """
-        upload=$1 home=$2
-        if [ ! -x "$home/ballast" ]; then
-          sync -f "$upload"
-          mv -T "$upload/$(basename "$home")" "$home"
-        fi
-        chmod 755 "$(dirname "$home")"
-        rm -rf "$upload"
-        [ ! -x "$home/register" ] || "$home/register"
-        [ "$(readlink -f /usr/bin/ballast)" = "$(readlink -f "$home/ballast")" ] || ln -sfn "$home/ballast" /usr/bin/ballast
-        sync "$(dirname "$home")" /usr/bin
-        """;
+    private static string Commit => EmbeddedScript.Read(typeof(Installation), "commit-program.sh");
 
     private readonly string _upload = $"{Folder}/.upload-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
     private bool _hasUpload;

@@ -5,16 +5,14 @@ using Ballast.Admin.Configuration;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Facts;
 using Ballast.Apply.Plans;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Machines;
 
 /// <summary>Has the hosts try each other's ports, while the empty ones listen on theirs. What is blocked is a fact of its host.</summary>
 internal sealed class PortSurvey(ClusterFile file, ClusterMachines machines, int parallel)
 {
-    private const string AwaitMarker = """
-        for try in $(seq 600); do [ ! -e "$1" ] || exit 0; sleep 0.1; done
-        echo "it did not begin to listen" >&2; exit 1
-        """;
+    private static string AwaitMarker => EmbeddedScript.Read(typeof(PortSurvey), "await-marker.sh");
 
     private readonly string _marker = $"{Machine.Scratch}/listening-{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
     private readonly ConcurrentDictionary<string, Task<bool>> _holding = [];

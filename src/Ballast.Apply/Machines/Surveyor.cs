@@ -177,14 +177,14 @@ internal sealed class Surveyor(Inputs inputs, ClusterMachines machines, IApplyPr
     private async Task<SurveyedHost> InspectAsync(Machine machine, CancellationToken cancel)
     {
         var entry = machine.Entry;
-        var silent = new SurveyedHost(machine.Name, $"{entry.Address}", entry.Role, null)
+        var unavailable = new SurveyedHost(machine.Name, $"{entry.Address}", entry.Role, null)
         {
             Metadata = NodeMetadata.Of(entry),
             Zone = _file.SettingsOf(entry).Zone,
             CertSans = [.. _file.SettingsOf(entry).NodeIPs, .. entry.CertSans],
         };
         if (machine.ConnectionError is { } error)
-            return Failed(silent, error);
+            return Failed(unavailable, error);
         try
         {
             var isInstalled = await machine.Installation.PrepareAsync(
@@ -203,7 +203,7 @@ internal sealed class Surveyor(Inputs inputs, ClusterMachines machines, IApplyPr
                     : [],
             };
             var facts = await machine.AskAsync(request, cancel);
-            return silent with
+            return unavailable with
             {
                 Name = entry.Name ?? facts.Setup?.Name ?? facts.HostName,
                 Facts = facts,
@@ -213,7 +213,7 @@ internal sealed class Surveyor(Inputs inputs, ClusterMachines machines, IApplyPr
         }
         catch (Exception failed) when (failed is IOException or ClusterException)
         {
-            return Failed(silent, failed);
+            return Failed(unavailable, failed);
         }
     }
 

@@ -31,8 +31,7 @@ internal sealed class ControlPlaneAgents(ClusterMachines machines, Survey survey
     public async Task<string?> ObjectionAsync(SurveyedHost host, HostVerdict verdict, TimeSpan timeout, CancellationToken cancel)
     {
         var poll = new Poll(TimeSpan.FromSeconds(1), timeout, time);
-        var objection = "";
-        await poll.UntilAsync(async () => (objection = await AskAsync(Planes, host, Request(), cancel)) == "", cancel);
+        var objection = await poll.ReadUntilAsync(() => AskAsync(Planes, host, Request(), cancel), answer => answer == "", cancel);
         return objection == "" ? null : objection;
 
         AwaitHost Request() => new(host.Address, verdict, poll.Remaining < LongestRequest ? poll.Remaining : LongestRequest);

@@ -134,8 +134,8 @@ internal sealed class MaintenanceRun(
     private async Task AwaitReturnAsync(SurveyedHost host, string boot, CancellationToken cancel)
     {
         var poll = new Poll(TimeSpan.FromSeconds(1), _options.Timeout, time);
-        string? now = null;
-        if (!await poll.UntilAsync(async () => (now = await TryReadBootAsync(host, cancel)) is not null && now != boot, cancel))
+        var now = await poll.ReadUntilAsync(() => TryReadBootAsync(host, cancel), found => found is not null && found != boot, cancel);
+        if (now is null || now == boot)
             throw Overdue(now is null ? "it does not answer over SSH" : "it has not shut down; see on it: systemd-inhibit --list");
         // It may have been away when this run began.
         await machines[host.Name].Installation.PrepareAsync(package, upload => upload(), cancel);

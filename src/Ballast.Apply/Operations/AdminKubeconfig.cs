@@ -97,7 +97,8 @@ public sealed class AdminKubeconfig : IAsyncDisposable
         {
             return true;
         }
-        catch (Exception silent) when (silent is HttpRequestException or IOException or OperationCanceledException or TimeoutException)
+        catch (Exception unavailable)
+            when (unavailable is HttpRequestException or IOException or OperationCanceledException or TimeoutException)
         {
             cancel.ThrowIfCancellationRequested();
             return false;

@@ -6,7 +6,7 @@ namespace Ballast.Apply.Operations;
 
 /// <summary>
 /// The dashboard's page as the control planes see it. All of them send it, so that another's is there at once when the one that is shown
-/// falls silent.
+/// stops answering.
 /// </summary>
 public sealed class MachineDashboard(ClusterMachines machines, TimeProvider time)
 {

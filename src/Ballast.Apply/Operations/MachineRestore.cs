@@ -62,8 +62,8 @@ public sealed class MachineRestore
                     2
                 );
         _hosts.RequireMember(host);
-        if (_hosts.Dead.TryGetValue(host, out var silence))
-            throw new ClusterException(silence);
+        if (_hosts.Dead.TryGetValue(host, out var unreachable))
+            throw new ClusterException(unreachable);
         var before = await HostJournals.FinishedAsync(host, cancel);
         if (!await RunConfirmedAsync(host, [.. Recover, host.Name], from, cancel))
             return false;

@@ -4,6 +4,7 @@ using Ballast.Admin.Manifests;
 using Ballast.Apply.Agent;
 using Ballast.Apply.Machines;
 using Ballast.Backups;
+using Ballast.ComponentBase.Processes;
 
 namespace Ballast.Apply.Operations;
 
@@ -23,13 +24,7 @@ public sealed class MachineSnapshots(ClusterMachines machines)
     private async Task<(SnapshotFile File, string From)> MakeAsync(string path, string[] command, CancellationToken cancel)
     {
         // The folder goes however the command ends.
-        const string Save = """
-            folder=$(mktemp -d /var/tmp/ballast-snapshot.XXXXXXXX)
-            trap 'rm -rf "$folder"' EXIT
-            trap 'exit 143' TERM
-            ballast etcd snapshot "$@" --root-dir / "$folder/snapshot.db" >/dev/null
-            cat "$folder/snapshot.db"
-            """;
+        var saveScript = EmbeddedScript.Read(typeof(MachineSnapshots), "save-snapshot.sh");
         path = Path.GetFullPath(path);
         if (File.Exists(path))
             throw new ClusterException($"{path} already exists: backups are never overwritten") { Hint = "choose another name" };
@@ -38,7 +33,7 @@ public sealed class MachineSnapshots(ClusterMachines machines)
 
         Task WriteAsync(Stream file, CancellationToken token) =>
             host.Ballast.PipeAsync(
-                new("sh", ["-ec", Save, "sh", .. command]) { Timeout = TimeSpan.FromHours(6) },
+                new("sh", ["-ec", saveScript, "sh", .. command]) { Timeout = TimeSpan.FromHours(6) },
                 Stream.Null,
                 file,
                 token

@@ -126,7 +126,10 @@ public sealed class MachineStatus(ClusterMachines machines)
         EncryptionKeyStatus[] keys = [.. views.SelectMany(view => view.Value!.EncryptionKeys)];
         return best with
         {
-            Hosts = [.. best.Hosts.Select(host => IsSilent(host, best, answers) ? host with { State = HostStatus.Unreachable } : host)],
+            Hosts =
+            [
+                .. best.Hosts.Select(host => IsUnreachable(host, best, answers) ? host with { State = HostStatus.Unreachable } : host),
+            ],
             Certificates = [.. given.SelectMany(answer => answer.Value!.Certificates).OrderBy(certificate => certificate.NotAfter)],
             HostProblems = [.. given.SelectMany(answer => answer.Value!.HostProblems).DistinctBy(problem => problem.Summary)],
             EncryptionKeys = keys,
@@ -176,7 +179,7 @@ public sealed class MachineStatus(ClusterMachines machines)
         budget is not null && (budget.HasTwoHistories || LegacyMessages.HasTwoHistories(budget));
 
     /// <summary>Its Node says otherwise for most of a minute.</summary>
-    private static bool IsSilent(HostStatus host, ClusterStatus status, IEnumerable<HostAnswer<ClusterStatus>> answers) =>
+    private static bool IsUnreachable(HostStatus host, ClusterStatus status, IEnumerable<HostAnswer<ClusterStatus>> answers) =>
         status.Etcd.Any(member => member.Name == host.Name && !member.Healthy)
         && answers.Any(answer =>
             answer.Failure is SshException { Failure: SshFailure.Unreachable } && $"{answer.Host.Entry.Address}" == host.Address

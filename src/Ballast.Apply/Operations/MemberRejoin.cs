@@ -33,8 +33,8 @@ internal sealed class MemberRejoin(ClusterMachines machines, RestoreHosts hosts,
             };
         foreach (var host in hosts.Members.Where(host => !members.Any(member => RestoreHosts.IsVoter(member, host))))
         {
-            if (hosts.Dead.TryGetValue(host, out var silence))
-                steps.Warn($"{silence}. If it comes back, it has the old data: ballast etcd replace {host.Name}{machines.Flags}");
+            if (hosts.Dead.TryGetValue(host, out var unreachable))
+                steps.Warn($"{unreachable}. If it comes back, it has the old data: ballast etcd replace {host.Name}{machines.Flags}");
             else if (!await RestoreHosts.IsSetUpAsync(host, cancel))
                 steps.Warn($"{host.Name} is empty. To join it again: ballast apply{machines.Flags}");
             else

@@ -21,78 +21,88 @@ internal sealed class EtcdPlanner(Survey survey, Roster roster)
     /// <summary>A member that can give the key of etcd's CA to a new one; null if there is none.</summary>
     public SurveyedHost? KeyHolder => roster.Voters.FirstOrDefault(host => host.Facts!.Etcd.HasCaKey);
 
-    private IReadOnlyList<string>? Stored => survey.Cluster?.ExternalEtcd;
+    private IReadOnlyList<string>? StoredMembers => survey.Cluster?.ExternalEtcd;
 
     private IEnumerable<SurveyedHost> Planes =>
         survey.Hosts.Where(h => h is { Role: ClusterFileRole.ControlPlane, Facts.IsFinished: true });
 
     /// <summary>The members of an etcd that Ballast did not set up are never among the cluster's hosts.</summary>
-    private bool MovesToPlanes => !survey.HasEtcdHosts && Stored is not null && roster.Unlisted.Any(k => k.Role == ClusterFileRole.Etcd);
+    private bool MovesToPlanes =>
+        !survey.HasEtcdHosts && StoredMembers is not null && roster.Unlisted.Any(k => k.Role == ClusterFileRole.Etcd);
 
-    private bool Changes => survey.Cluster is not null && (survey.HasEtcdHosts ? Stored?.SequenceEqual(Members) != true : MovesToPlanes);
+    private bool DoMembersChange =>
+        survey.Cluster is not null && (survey.HasEtcdHosts ? StoredMembers?.SequenceEqual(Members) != true : MovesToPlanes);
 
     public static string UrlOf(string address) => $"https://{address.WithPort(2379)}";
 
     public IEnumerable<string> Problems()
     {
-        if (!Changes)
+        if (!DoMembersChange)
             yield break;
         if (KeyHolder is null)
-            yield return Stored is null
+            yield return StoredMembers is null
                 ? "etcd cannot move: no control plane with a healthy member has the key of etcd's CA"
-                : $"no host of the file has a healthy member of the etcd at {string.Join(", ", Stored)}. If Ballast has set that up, add "
+                : $"no host of the file has a healthy member of the etcd at {string.Join(", ", StoredMembers)}. If Ballast has set that up, add "
                     + "--prune=hosts. If not, it is never changed: its owner adds and removes members, and the file names it in etcd.external";
         if (survey.Cluster!.OverridesEtcdServers)
             yield return "the API servers cannot follow etcd's members while apiServer.extraArgs has etcd-servers: remove that first";
-        foreach (
-            var host in survey.Hosts.Where(h =>
-                h.Role == ClusterFileRole.ControlPlane && (h.Facts?.IsStopped != false || h.Facts.Has(ChangeKind.Held))
-            )
-        )
+        foreach (var host in survey.Hosts.Where(host => host.Role == ClusterFileRole.ControlPlane && CannotRestartApiServer(host)))
             yield return $"etcd's members cannot change while the API server of {host.Name} cannot follow: start that host, or take it "
                 + "out of the file and add --prune=hosts";
     }
 
-    public IEnumerable<PlanStep> Steps() =>
-        survey.Cluster is null
-            ? []
-            :
-            [
-                .. MovesToPlanes ? KeysFor(Planes) : [],
-                .. from host in Planes
-                where MovesToPlanes && roster.Of(host)?.Member is not { IsLearner: false }
-                select new PlanStep(
-                    host.Name,
-                    StepAction.AddEtcdMember,
-                    "Start an etcd member",
-                    Ask.Host(host.Name, new AddEtcdMember(ClusterDocuments.Of(survey.Configuration)))
-                ),
-                .. from host in Planes
-                where
-                    !host.Facts!.IsStopped
-                    && !survey.Cluster.OverridesEtcdServers
-                    && host.Facts.Etcd.Servers.Any(urls => IsOutdated(urls, host))
-                select UseMembers(host),
-                .. Changes ? [StoreMembers()] : Array.Empty<PlanStep>(),
-                .. from host in Planes
-                let known = roster.Of(host)
-                where survey.HasEtcdHosts && (host.Facts!.Etcd.HasMember || known?.Member is not null)
-                select new PlanStep(
-                    host.Name,
-                    StepAction.RemoveEtcdMember,
-                    "Remove its etcd member",
-                    Ask.Host(host.Name, new RemoveEtcdMember())
-                )
-                {
-                    Known = known is null ? null : known with { Node = null },
-                },
-            ];
+    public IEnumerable<PlanStep> Steps()
+    {
+        if (survey.Cluster is null)
+            return [];
 
-    /// <summary>Without the key, nothing would renew an API server's certificate for etcd.</summary>
-    public IEnumerable<PlanStep> Keys() =>
-        survey.HasEtcdHosts && (survey.Cluster is null || (KeyHolder is not null && !survey.Cluster.IsRotatingCas))
-            ? KeysFor(survey.Hosts.Where(host => host is { Role: ClusterFileRole.ControlPlane, Facts: not null }))
-            : [];
+        List<PlanStep> steps = [];
+        if (MovesToPlanes)
+        {
+            steps.AddRange(KeysFor(Planes));
+            steps.AddRange(Planes.Where(plane => roster.Of(plane)?.Member is not { IsLearner: false }).Select(AddMember));
+        }
+        if (!survey.Cluster.OverridesEtcdServers)
+            steps.AddRange(Planes.Where(UsesOutdatedMembers).Select(UseMembers));
+        if (DoMembersChange)
+            steps.Add(StoreMembers());
+        if (survey.HasEtcdHosts)
+            steps.AddRange(Planes.Where(HasMember).Select(RemoveMember));
+        return steps;
+    }
+
+    /// <summary>Gives control planes the key of etcd's CA. Without it, nothing would renew an API server's certificate for etcd.</summary>
+    public IEnumerable<PlanStep> Keys()
+    {
+        var canBeCopied = survey.Cluster is null || (KeyHolder is not null && !survey.Cluster.IsRotatingCas);
+        if (!survey.HasEtcdHosts || !canBeCopied)
+            return [];
+        return KeysFor(survey.Hosts.Where(host => host is { Role: ClusterFileRole.ControlPlane, Facts: not null }));
+    }
+
+    private static bool CannotRestartApiServer(SurveyedHost host) =>
+        host.Facts is null || host.Facts.IsStopped || host.Facts.Has(ChangeKind.Held);
+
+    private bool HasMember(SurveyedHost plane) => plane.Facts!.Etcd.HasMember || roster.Of(plane)?.Member is not null;
+
+    private bool UsesOutdatedMembers(SurveyedHost plane) =>
+        !plane.Facts!.IsStopped && plane.Facts.Etcd.Servers.Any(urls => IsOutdated(urls, plane));
+
+    private PlanStep AddMember(SurveyedHost plane)
+    {
+        var work = Ask.Host(plane.Name, new AddEtcdMember(ClusterDocuments.Of(survey.Configuration)));
+        return new PlanStep(plane.Name, StepAction.AddEtcdMember, "Start an etcd member", work);
+    }
+
+    private PlanStep RemoveMember(SurveyedHost plane)
+    {
+        var work = Ask.Host(plane.Name, new RemoveEtcdMember());
+        var known = roster.Of(plane);
+        return new PlanStep(plane.Name, StepAction.RemoveEtcdMember, "Remove its etcd member", work)
+        {
+            Known = known is null ? null : known with { Node = null }, // Its Node stays.
+        };
+    }
 
     private static PlanStep StoreMembers() =>
         new("", StepAction.StoreEtcdMembers, "Store etcd's new members", (run, cancel) => run.Provisioner.StoreEtcdMembersAsync(cancel));
@@ -122,10 +132,15 @@ internal sealed class EtcdPlanner(Survey survey, Roster roster)
         await run.Agents[run.Step.Host].AskAsync(new WriteEtcdKey(key), cancel);
     }
 
-    /// <summary>A stacked member's client may have any list that includes it, or that leads to it by another name.</summary>
-    private bool IsOutdated(string[] urls, SurveyedHost plane) =>
-        survey.HasEtcdHosts
-            ? !urls.ToHashSet().SetEquals(Members)
-            : !urls.Contains(UrlOf(plane.Address))
-                && (MovesToPlanes || roster.Unlisted.Any(k => k.Node is null && urls.Contains(UrlOf(k.Address))));
+    private bool IsOutdated(string[] urls, SurveyedHost plane)
+    {
+        if (survey.HasEtcdHosts)
+            return !urls.ToHashSet().SetEquals(Members);
+
+        // With stacked etcd, any list will do that has the host's own member. One without it may lead there by another name, so it is
+        // outdated only if we know that its members are leaving.
+        if (urls.Contains(UrlOf(plane.Address)))
+            return false;
+        return MovesToPlanes || roster.Unlisted.Any(known => known.Node is null && urls.Contains(UrlOf(known.Address)));
+    }
 }

@@ -42,11 +42,15 @@ internal static class FurtherPlans
     public static bool MayFollowPreliminary(Plan plan) => !plan.Steps.Any(step => step.Effect.Drains);
 
     /// <param name="shown">The first plan of the run.</param>
-    /// <param name="last">The one that was carried out last. A step that has not helped there is not repeated.</param>
-    public static bool MayFollow(Plan further, Plan shown, Plan last) =>
-        further.Steps.Count > 0
-        && further.Steps.All(step => Converging.Contains(step.Action) && IsWithin(step, shown))
-        && !further.Steps.IntersectBy(last.Steps.Select(step => step.Key), step => step.Key).Any(step => step.Host.Length > 0);
+    /// <param name="last">The one that was carried out last. A host's step that has not helped there is not repeated.</param>
+    public static bool MayFollow(Plan further, Plan shown, Plan last)
+    {
+        if (further.Steps.Count == 0)
+            return false;
+        var wasAnnounced = further.Steps.All(step => Converging.Contains(step.Action) && IsWithin(step, shown));
+        var repeated = further.Steps.IntersectBy(last.Steps.Select(step => step.Key), step => step.Key);
+        return wasAnnounced && !repeated.Any(step => step.Host.Length > 0);
+    }
 
     private static bool IsWithin(PlanStep further, Plan shown)
     {

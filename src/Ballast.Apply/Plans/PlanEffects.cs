@@ -8,7 +8,7 @@ namespace Ballast.Apply.Plans;
 internal sealed class PlanEffects(Survey survey)
 {
     /// <summary>The turns that restart a component of Kubernetes, or one that the API depends on.</summary>
-    private static readonly StepAction[] Tried =
+    private static readonly StepAction[] NeedCanary =
     [
         StepAction.UpgradeEtcd,
         StepAction.UpgradeControlPlane,
@@ -32,11 +32,15 @@ internal sealed class PlanEffects(Survey survey)
         List<PlanStep> complete = [];
         foreach (var step in steps)
         {
-            planes += step.Action == StepAction.JoinControlPlane ? 1 : 0;
-            voters += AddsMember(step) ? 1 : 0;
+            if (step.Action == StepAction.JoinControlPlane)
+                planes++;
+            if (AddsMember(step))
+                voters++;
             string[] outages = [.. ApiOutages(step, planes, voters), .. DrainOutages(step, earlier: complete)];
             var role = survey.Hosts.FirstOrDefault(host => host.Name == step.Host)?.Role;
-            var isCanary = Tried.Contains(step.Action) && ChangesItsHost(step) && withCanary.Add((step.Action, role));
+
+            // Only the first step of its kind and role is new to the set.
+            var isCanary = NeedCanary.Contains(step.Action) && ChangesItsHost(step) && withCanary.Add((step.Action, role));
             complete.Add(
                 step with
                 {

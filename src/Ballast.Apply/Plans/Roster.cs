@@ -23,7 +23,7 @@ internal sealed class Roster(Survey survey)
         select (known, host);
 
     /// <summary>The etcd members that stay, and will not be healthy once every host has joined.</summary>
-    public IEnumerable<KnownHost> IllMembers =>
+    public IEnumerable<KnownHost> UnhealthyMembers =>
         _known
             .Where(k => k.Member is { IsHealthy: false } or { IsLearner: true })
             .Except(Replaced.Select(r => r.Old))
@@ -43,9 +43,11 @@ internal sealed class Roster(Survey survey)
     public KnownHost? Of(SurveyedHost host) => _known.FirstOrDefault(known => IsSame(host, known));
 
     private bool HasJoined(SurveyedHost host) =>
-        Of(host) is { } known && (!host.IsNode || known.Node is not null) && (!HasMember(host) || known.Member is { IsLearner: false });
+        Of(host) is { } known
+        && (!host.IsNode || known.Node is not null)
+        && (!ShouldHaveMember(host) || known.Member is { IsLearner: false });
 
-    private bool HasMember(SurveyedHost host) =>
+    private bool ShouldHaveMember(SurveyedHost host) =>
         !host.IsNode || (host.Role == ClusterFileRole.ControlPlane && survey is { HasEtcdHosts: false, Cluster.ExternalEtcd: null });
 
     private static bool IsSame(SurveyedHost host, KnownHost known) =>

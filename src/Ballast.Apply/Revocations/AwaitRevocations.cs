@@ -8,7 +8,6 @@ using Ballast.Client;
 using Ballast.ComponentBase.PodEncryption;
 using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Waiting;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Apply.Revocations;
@@ -87,10 +86,9 @@ internal sealed record AwaitRevocations(string[] Ids, string[] Users) : Request<
                     return null;
                 problem = $"still accepts them; {Later}";
             }
-            catch (Exception silent)
-                when (silent is HttpOperationException or HttpRequestException or IOException or System.Text.Json.JsonException)
+            catch (Exception unavailable) when (unavailable.IsApiFailure || unavailable is System.Text.Json.JsonException)
             {
-                problem = $"does not answer ({silent.ApiMessage}); {Later}";
+                problem = $"does not answer ({unavailable.ApiMessage}); {Later}";
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {

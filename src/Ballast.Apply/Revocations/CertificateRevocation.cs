@@ -32,7 +32,7 @@ public sealed class CertificateRevocation
         if (Array.Find(answers, answer => answer is { Host.IsControlPlane: true, Problem: null }).Value is not { } first)
             throw new ClusterException($"no control plane can be used: {string.Join("; ", problems)}");
 
-        var (api, silence) = await AskAnyAsync(reached, new ListRecordedCertificates(), cancel);
+        var (api, noAnswer) = await AskAnyAsync(reached, new ListRecordedCertificates(), cancel);
         var expected = hosts.IsWholeCluster ? hosts.All.Select(host => host.Name) : api?.ControlPlanes ?? ["the other control planes"];
         return new(
             reached,
@@ -46,7 +46,7 @@ public sealed class CertificateRevocation
                 Held = [.. answers.SelectMany(answer => answer.Value?.Held ?? [])],
                 Revocations = [.. answers.SelectMany(answer => answer.Value?.Revocations ?? []), .. api?.Revocations ?? []],
                 Unreached = [.. expected.Except(reached.Select(host => host.Name))],
-                Problems = silence is null ? problems : [.. problems, silence],
+                Problems = noAnswer is null ? problems : [.. problems, noAnswer],
             }
         );
     }
@@ -132,12 +132,12 @@ public sealed class CertificateRevocation
 
         async Task<string> ConfirmAsync(CancellationToken token)
         {
-            var (late, silence) = await AskAnyAsync(
+            var (late, noAnswer) = await AskAnyAsync(
                 written,
                 new AwaitRevocations([.. plan.Entries.Select(entry => entry.Id)], [.. plan.Entries.Select(entry => entry.User).Distinct()]),
                 token
             );
-            problems.AddRange(late ?? [silence!]);
+            problems.AddRange(late ?? [noAnswer!]);
             var unlabelled = written.Where(host => host.IsControlPlane).Select(host => host.Name).Except(Inventory.ControlPlanes);
             problems.AddRange(
                 unlabelled.Select(host => $"the API server of {host} was not asked, because no Node of that name is a control plane")

@@ -8,7 +8,6 @@ using Ballast.ComponentBase.Configuration;
 using Ballast.ComponentBase.Linux;
 using Ballast.ComponentBase.Revocations;
 using Ballast.ComponentBase.Waiting;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Apply.Revocations;
@@ -76,8 +75,7 @@ internal sealed record IssueKubeconfig(string User, string[] Groups, TimeSpan Li
                 cancel
             );
         }
-        catch (Exception silent)
-            when (silent is HttpOperationException or HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception unavailable) when (unavailable.IsApiFailure || unavailable is OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
             return false;

@@ -107,7 +107,7 @@ internal sealed class SshConnection(string host, SshClient client) : IAsyncDispo
         {
             await CloseAsync();
             if (failure is ProcessException { TimedOut: true })
-                throw _diagnosis.Silent($"the login has not ended after {LoginTimeout.TotalSeconds:0} s");
+                throw _diagnosis.NoAnswer($"the login has not ended after {LoginTimeout.TotalSeconds:0} s");
             throw;
         }
     }

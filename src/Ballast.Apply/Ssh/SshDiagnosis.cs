@@ -5,7 +5,7 @@ namespace Ballast.Apply.Ssh;
 /// <param name="ssh">The command with which a user logs in there.</param>
 internal sealed class SshDiagnosis(string host, string ssh)
 {
-    private static readonly string[] Silence =
+    private static readonly string[] SignsOfUnreachableHost =
     [
         "ssh: connect to host",
         "ssh: Could not resolve",
@@ -44,8 +44,8 @@ internal sealed class SshDiagnosis(string host, string ssh)
             );
         if (With("administratively prohibited") is { } prohibited)
             return new(SshFailure.Login, $"the jump host does not forward to {host} ({prohibited}): allow it with AllowTcpForwarding");
-        if (lines.Length == 0 || With(Silence) is not null)
-            return Silent(With("open failed") ?? With(Silence) ?? "the connection was closed");
+        if (lines.Length == 0 || With(SignsOfUnreachableHost) is not null)
+            return NoAnswer(With("open failed") ?? With(SignsOfUnreachableHost) ?? "the connection was closed");
         return With("sudo:") is { } sudo
             ? NoRoot(sudo)
             : new(SshFailure.Login, $"{host} runs no command ({lines[^1]}). This has to work first: {ssh} true");
@@ -53,7 +53,7 @@ internal sealed class SshDiagnosis(string host, string ssh)
         string? With(params string[] texts) => lines.FirstOrDefault(line => texts.Any(t => line.Contains(t, StringComparison.Ordinal)));
     }
 
-    public SshException Silent(string why) => new(SshFailure.Unreachable, $"{host} does not answer over SSH ({why})");
+    public SshException NoAnswer(string why) => new(SshFailure.Unreachable, $"{host} does not answer over SSH ({why})");
 
     /// <param name="reason">What sudo said.</param>
     public SshException NoRoot(string reason) =>

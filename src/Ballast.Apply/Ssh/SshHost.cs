@@ -19,19 +19,7 @@ public abstract class SshHost : IHost, IAsyncDisposable
     private const int SlowestLink = 20_000;
 
     /// <summary>An upload that was cut short must not replace the file, so its size is checked.</summary>
-    private const string Write = """
-        file=$1 size=$2 mode=$3 folder=$(dirname -- "$1")
-        mkdir -p -- "$folder"
-        new=$(mktemp -- "$folder/.ballast.XXXXXXXX")
-        trap 'rm -f -- "$new"' EXIT
-        trap 'exit 143' TERM HUP
-        cat >"$new"
-        [ "$(wc -c <"$new")" -eq "$size" ]
-        chmod "$mode" "$new"
-        sync "$new"
-        mv -fT -- "$new" "$file"
-        sync "$folder"
-        """;
+    private static string Write => EmbeddedScript.Read(typeof(SshHost), "write-file.sh");
 
     private const string Units = "kubelet $(! [ -e /etc/systemd/system/ballast-containerd.service ] || echo ballast-containerd)";
 
@@ -60,11 +48,8 @@ public abstract class SshHost : IHost, IAsyncDisposable
     public async Task<IReadOnlyList<IPAddress>> AddressesAsync(CancellationToken cancel)
     {
         // Not ip, which an empty machine may lack.
-        const string List = """
-            awk '/32 host LOCAL/ { print last } { last = $2 }' /proc/net/fib_trie
-            [ ! -e /proc/net/if_inet6 ] || sed -E 's/ .*//; s/..../&:/g; s/:$//' /proc/net/if_inet6
-            """;
-        var lines = await MustAsync("list its addresses", List, [], cancel);
+        var listScript = EmbeddedScript.Read(typeof(SshHost), "list-addresses.sh");
+        var lines = await MustAsync("list its addresses", listScript, [], cancel);
         return [.. lines.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(IPAddress.Parse).Distinct()];
     }
 

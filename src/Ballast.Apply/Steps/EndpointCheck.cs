@@ -39,9 +39,13 @@ internal sealed class EndpointCheck(ClusterFile file, IAgent controlPlane)
             : !isOfPlanes ? $"a load balancer at {string.Join(", ", addresses)}"
             : planes.Count == 1 ? "the address of the only control plane"
             : $"the addresses of {planes.Count - missing.Count} of the {planes.Count} control planes";
-        var silent = found.Where(address => address.Error is not null).Select(address => $"{address.Address}: {address.Error}").ToList();
-        var partly = silent.Count < found.Count ? " at each of its addresses" : "";
-        return silent.Count > 0 ? (what, $"the endpoint {endpoint} does not lead to the API{partly} ({string.Join("; ", silent)})")
+        var unreachable = found
+            .Where(address => address.Error is not null)
+            .Select(address => $"{address.Address}: {address.Error}")
+            .ToList();
+        var partly = unreachable.Count < found.Count ? " at each of its addresses" : "";
+        return unreachable.Count > 0
+                ? (what, $"the endpoint {endpoint} does not lead to the API{partly} ({string.Join("; ", unreachable)})")
             : isOfPlanes && addresses.Count == 1 && planes.Count > 1
                 ? (what, $"the endpoint {endpoint} leads only to {addresses[0]}, and is lost with that machine")
             : ($"{what}; the API answers there", null);

@@ -13,11 +13,7 @@ public sealed record SupportHost(
     Func<ProcessSpec, CancellationToken, Task<ProcessResult>> RunAsync
 )
 {
-    private const string Frame = """
-        cd "$1" || exit; export ballast="$2" limit="$3"; enter=
-        [ ! -e run/ballast/netns ] || enter="nsenter --net=run/ballast/netns"
-        { timeout -k 5 60 $enter sh -c "$0"; [ $? != 124 ] || echo "(no end within 60 s)"; } 2>&1 | tail -c "$limit"
-        """;
+    private static string Frame => EmbeddedScript.Read(typeof(SupportHost), "collect-item.sh");
 
     /// <summary>It gets more of the bundle's room than a worker.</summary>
     public bool IsControlPlane { get; init; }

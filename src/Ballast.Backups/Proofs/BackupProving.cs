@@ -29,7 +29,8 @@ public sealed class BackupProving(BackupStore store, SnapshotProof proof, string
             if (verdict.Proven && store.KeyFile is null)
             {
                 verdict = verdict with { Hint = "its PKI was not opened: to prove that too, add --key FILE" };
-                // That failure was found with the key.
+
+                // If an earlier proof had the key and found the PKI damaged, that verdict stands, and nothing is recorded.
                 if (stored.Proof is { IsOfPki: true } earlier)
                     return verdict with { Proven = false, Reason = earlier.Reason };
             }

@@ -32,10 +32,12 @@ internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
         var kind = (string?)stored["kind"] ?? "";
         var ns = (string?)stored["metadata"]?["namespace"];
         var name = (string?)stored["metadata"]?["name"] ?? "";
-        var called = $"{kind} {(ns is null ? "" : ns + "/")}{name}";
+        var called = ns is null ? $"{kind} {name}" : $"{kind} {ns}/{name}";
+
         var version = GroupVersion.Parse(apiVersion);
         var definition = await DefinitionOfAsync(key, version.Group, cancel);
-        if ((definition is null ? version.Version : ReadableVersion(definition["spec"]!, version.Version)) is not { } readable)
+        var readable = definition is null ? version.Version : ReadableVersion(definition["spec"]!, version.Version);
+        if (readable is null)
         {
             Skipped++;
             return null;
@@ -57,6 +59,11 @@ internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
         {
             return $"{called} is not served: {refused.StatusMessage}";
         }
+        return Compare(called, stored, served, modRevision, isCustom: definition is not null);
+    }
+
+    private string? Compare(string called, JsonObject stored, JsonObject? served, long modRevision, bool isCustom)
+    {
         if ((string?)served?["metadata"]?["uid"] != (string?)stored["metadata"]?["uid"])
             return $"{called} has the uid {served?["metadata"]?["uid"]}, but was stored with {stored["metadata"]?["uid"]}";
         var revision = long.TryParse((string?)served?["metadata"]?["resourceVersion"], out var number) ? number : 0;
@@ -64,12 +71,12 @@ internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
             return null; // A new server reconciles its own objects.
         if (revision != modRevision)
             return $"{called} has the resourceVersion {revision}, but was stored at {modRevision}";
+
+        // The server adds the resourceVersion, and may have served another version of a custom resource.
         served!["metadata"]!.AsObject().Remove("resourceVersion");
         (stored["metadata"] as JsonObject)?.Remove("resourceVersion");
-        served["apiVersion"] = apiVersion;
-        return AreSame(stored, served, isCustom: definition is not null)
-            ? null
-            : $"{called} is served with other content than it was stored with";
+        served["apiVersion"] = (string?)stored["apiVersion"] ?? "";
+        return AreSame(stored, served, isCustom) ? null : $"{called} is served with other content than it was stored with";
     }
 
     private static bool AreSame(JsonObject stored, JsonObject served, bool isCustom)
@@ -82,7 +89,10 @@ internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
         return JsonNode.DeepEquals(stored, served);
     }
 
-    /// <summary>Each read applies today's schema, which adds its defaults and prunes the fields that it has lost.</summary>
+    /// <summary>
+    /// Compares only the fields that both have. Each read applies today's schema, which adds its defaults and prunes the fields that it has
+    /// lost.
+    /// </summary>
     private static bool Agree(JsonNode? stored, JsonNode? served) =>
         (stored, served) switch
         {
@@ -93,15 +103,18 @@ internal sealed class ObjectComparison(ApiClient api, long snapshotRevision)
             _ => JsonNode.DeepEquals(stored, served),
         };
 
-    /// <summary>A scratch server reaches no conversion webhook.</summary>
-    private static string? ReadableVersion(JsonNode spec, string stored) =>
-        (
-            from version in spec["versions"]!.AsArray()
-            let name = (string?)version["name"]
-            where (bool?)version["served"] == true
-            where (string?)spec["conversion"]?["strategy"] != "Webhook" || (name == stored && (bool?)version["storage"] == true)
-            select name
-        ).MaxBy(name => name == stored);
+    /// <summary>A version in which a custom resource can be read, if possible the stored one. Null if there is none.</summary>
+    private static string? ReadableVersion(JsonNode spec, string stored)
+    {
+        var readable = spec["versions"]!.AsArray().Where(version => (bool?)version!["served"] == true);
+
+        // A scratch server reaches no conversion webhook, so only a read that needs no conversion works.
+        if ((string?)spec["conversion"]?["strategy"] == "Webhook")
+            readable = readable.Where(version => (string?)version!["name"] == stored && (bool?)version["storage"] == true);
+
+        var names = readable.Select(version => (string?)version!["name"]).ToList();
+        return names.Contains(stored) ? stored : names.FirstOrDefault();
+    }
 
     /// <summary>Null for a built-in kind. The key of a custom resource has its group, and then its plural.</summary>
     private async Task<JsonObject?> DefinitionOfAsync(string key, string group, CancellationToken cancel) =>

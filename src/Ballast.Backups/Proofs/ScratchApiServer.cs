@@ -31,16 +31,7 @@ internal sealed partial class ScratchApiServer : IAsyncDisposable
     /// Runs the server until it exits or a line arrives on stdin. EOF without a line means that the parent died, so the
     /// directory is removed too.
     /// </summary>
-    private const string Guarded = """
-        folder=$1; shift
-        exec 3<&0
-        "$@" </dev/null 3<&- >server.log 2>&1 &
-        server=$!
-        exec 2>/dev/null
-        { read -r _ || rm -rf "$folder"; kill -KILL "$server"; } <&3 &
-        exec 3<&-
-        wait "$server"
-        """;
+    private static string Guarded => EmbeddedScript.Read(typeof(ScratchApiServer), "guard-api-server.sh");
 
     private readonly string _folder;
     private readonly TimeProvider _time;

@@ -4,9 +4,9 @@ using System.Text.Json.Nodes;
 using Ballast.Admin;
 using Ballast.Admin.Manifests;
 using Ballast.Backups.Recoveries;
+using Ballast.Client;
 using Ballast.ComponentBase.Linux;
 using Ballast.Etcd;
-using k8s.Autorest;
 
 namespace Ballast.Backups.Proofs;
 
@@ -14,6 +14,11 @@ namespace Ballast.Backups.Proofs;
 /// Proves a snapshot by restoring it into a scratch etcd and a scratch kube-apiserver. The number of keys, the revision and a sample of
 /// objects must be those that the snapshot's own bytes hold. Everything is cleaned up afterwards, even on cancellation.
 /// </summary>
+/// <remarks>
+/// There are three outcomes. The snapshot is proven. Or it has failed, which is a <see cref="Verdict"/> too, and is recorded against it. Or
+/// the proof could not be made, because a program is missing, the keys are wrong, or a scratch server was killed. That is an exception:
+/// a good backup must not be called bad for a fault of this machine.
+/// </remarks>
 /// <param name="program">Full path of the ballast executable.</param>
 /// <param name="scratch">A folder with room for the snapshot's data.</param>
 /// <param name="random">Draws the sample.</param>
@@ -40,7 +45,8 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
     public string? EncryptionConfig { get; init; }
 
     /// <summary>
-    /// The keys need not be those of the cluster that took the snapshot. A failure that they can explain is then no verdict on it.
+    /// The encryption keys need not be those of the cluster that took the snapshot. A failure that they can explain is then no verdict on
+    /// it.
     /// </summary>
     public bool KeysMayBeWrong { get; init; }
 
@@ -77,13 +83,15 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
     {
         await RestoreTool.FindAsync(cancel);
         var cluster = backup.Cluster;
-        var keys = EncryptionConfig ?? backup.EncryptionConfig;
+        var encryptionConfig = EncryptionConfig ?? backup.EncryptionConfig;
         return await JudgeAsync(
-            () => ProveAsync(new Subject(backup.Snapshot, backup.Contents, cluster.Prefix, cluster.EncryptionKeys, keys), cancel),
+            () =>
+                ProveAsync(new Subject(backup.Snapshot, backup.Contents, cluster.Prefix, cluster.EncryptionKeys, encryptionConfig), cancel),
             cancel
         );
     }
 
+    /// <summary>Tells the failures that speak against the snapshot from those that leave it undecided.</summary>
     private static async Task<Verdict> JudgeAsync(Func<Task<Verdict>> prove, CancellationToken cancel)
     {
         try
@@ -102,11 +110,11 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
         {
             return new(false, $"the restored etcd refuses: {refused.Message}");
         }
-        catch (Exception silent) when (silent is EtcdException or HttpRequestException or HttpIOException or HttpOperationException)
+        catch (Exception unavailable) when (unavailable.IsHttpFailure || unavailable is EtcdException or HttpIOException)
         {
-            // Both have read all the data when they started.
+            // Both servers read all the data when they started, so a later death is not the snapshot's fault.
             cancel.ThrowIfCancellationRequested();
-            throw ScratchProcess.Interrupted($"the scratch servers do not answer any more: {silent.Message}");
+            throw ScratchProcess.Interrupted($"the scratch servers do not answer any more: {unavailable.Message}");
         }
     }
 
@@ -128,20 +136,59 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
 
     private async Task<Verdict> ProveAsync(Subject subject, CancellationToken cancel)
     {
-        var (file, contents, prefix, keys, encryptionConfig) = subject;
-        var registry = prefix.TrimEnd('/') + "/";
+        var contents = subject.Contents;
+        var registry = subject.Prefix.TrimEnd('/') + "/";
         var sample = Sample(contents, registry);
+        RequireKeys(subject);
+        if (sample.Count == 0 && subject.EncryptionKeyNames.Count == 0)
+            return Failed($"it holds no Kubernetes object below {registry}");
+
+        await using var etcd = await RestoreAsync(subject.File, cancel);
+        if (etcd.HadCorruptAlarm)
+            return Failed("it was taken under etcd's CORRUPT alarm, so its data may be wrong");
+        if (await StoreDifferenceAsync(etcd.Client, contents, cancel) is { } storeDifference)
+            return Failed(storeDifference);
+
+        await using var server = await StartApiServerAsync(etcd, subject, cancel);
+        var comparison = new ObjectComparison(server.Client, contents.Revision);
+        string? difference = null;
+        await steps.RunAsync(
+            "Compare objects",
+            async token =>
+            {
+                difference = await ObjectDifferenceAsync(comparison, etcd.Client, sample, token);
+                return $"{sample.Count - comparison.Skipped} of {contents.Count}";
+            },
+            cancel
+        );
+
+        var compared = sample.Count - comparison.Skipped;
+        if (difference is not null)
+            return new Verdict(false, difference, contents.Revision, contents.Count, compared);
+
+        var summary = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{contents.Count} keys at revision {contents.Revision}; {compared} objects are served as they were stored"
+        );
+        return new Verdict(true, summary + NotChecked(server, comparison), contents.Revision, contents.Count, compared);
+
+        Verdict Failed(string reason) => new(false, reason, contents.Revision, contents.Count);
+    }
+
+    private void RequireKeys(Subject subject)
+    {
         try
         {
-            SnapshotKeys.Require(keys, encryptionConfig);
+            SnapshotKeys.Require(subject.EncryptionKeyNames, subject.EncryptionConfig);
         }
         catch (ClusterException missing) when (KeysMayBeWrong)
         {
             throw new UndecidedException(missing.Message);
         }
-        if (sample.Count == 0 && keys.Count == 0)
-            return new(false, $"it holds no Kubernetes object below {registry}", contents.Revision, contents.Count);
+    }
 
+    private async Task<ScratchEtcd> RestoreAsync(string file, CancellationToken cancel)
+    {
         ScratchEtcd etcd = null!;
         await steps.RunAsync(
             "Restore it into a scratch etcd",
@@ -152,12 +199,13 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
             },
             cancel
         );
-        await using var restored = etcd;
-        if (restored.HadCorruptAlarm)
-            return new(false, "it was taken under etcd's CORRUPT alarm, so its data may be wrong", contents.Revision, contents.Count);
-        if (await StoreDifferenceAsync(restored.Client, contents, cancel) is { } difference)
-            return new(false, difference, contents.Revision, contents.Count);
+        return etcd;
+    }
 
+    private async Task<ScratchApiServer> StartApiServerAsync(ScratchEtcd etcd, Subject subject, CancellationToken cancel)
+    {
+        var isEncrypted = subject.EncryptionKeyNames.Count > 0;
+        var encryptionConfig = isEncrypted ? subject.EncryptionConfig : null;
         ScratchApiServer server = null!;
         await steps.RunAsync(
             "Start a scratch kube-apiserver on it",
@@ -165,17 +213,9 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
             {
                 try
                 {
-                    server = await ScratchApiServer.StartAsync(
-                        program,
-                        restored,
-                        prefix,
-                        keys.Count > 0 ? encryptionConfig : null,
-                        scratch,
-                        time,
-                        token
-                    );
+                    server = await ScratchApiServer.StartAsync(program, etcd, subject.Prefix, encryptionConfig, scratch, time, token);
                 }
-                catch (ClusterException notReady) when (KeysMayBeWrong && keys.Count > 0 && !ScratchProcess.IsInterrupted(notReady))
+                catch (ClusterException notReady) when (KeysMayBeWrong && isEncrypted && !ScratchProcess.IsInterrupted(notReady))
                 {
                     // A key of the right name can still be another one.
                     throw new UndecidedException(notReady.Message);
@@ -184,30 +224,7 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
             },
             cancel
         );
-        await using var serving = server;
-        string? wrong = null;
-        var comparison = new ObjectComparison(server.Client, contents.Revision);
-        await steps.RunAsync(
-            "Compare objects",
-            async token =>
-            {
-                wrong = await ObjectDifferenceAsync(comparison, restored.Client, sample, token);
-                return $"{sample.Count - comparison.Skipped} of {contents.Count}";
-            },
-            cancel
-        );
-        var compared = sample.Count - comparison.Skipped;
-        return new(
-            wrong is null,
-            wrong
-                ?? string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{contents.Count} keys at revision {contents.Revision}; {compared} objects are served as they were stored"
-                ) + NotChecked(server, comparison),
-            contents.Revision,
-            contents.Count,
-            compared
-        );
+        return server;
     }
 
     /// <summary>The objects that etcd has restored, and that this API server cannot judge. Empty if there are none.</summary>
@@ -236,24 +253,21 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
         }
     }
 
-    /// <summary>Keys that are attached to leases may be gone again by now, but not at the snapshot's revision.</summary>
+    /// <summary>
+    /// Compares the revision and the number of keys. It counts at the snapshot's revision, because keys with leases may have expired since.
+    /// </summary>
     private static async Task<string?> StoreDifferenceAsync(EtcdClient etcd, SnapshotContents contents, CancellationToken cancel)
     {
         var now = await etcd.KeyValues.CurrentRevisionAsync(cancel);
         if (now < contents.Revision)
             return $"the restored store is at revision {now}, but the snapshot is at {contents.Revision}";
-        var count = (
-            await etcd.KeyValues.RangeAsync(KeyRange.All, new RangeOptions(Revision: contents.Revision, CountOnly: true), cancel)
-        ).Count;
-        return count == contents.Count
-            ? null
-            : $"the restored store has {count} keys at revision {contents.Revision}, but the snapshot holds {contents.Count}";
+
+        var all = await etcd.KeyValues.RangeAsync(KeyRange.All, new RangeOptions(Revision: contents.Revision, CountOnly: true), cancel);
+        if (all.Count != contents.Count)
+            return $"the restored store has {all.Count} keys at revision {contents.Revision}, but the snapshot holds {contents.Count}";
+        return null;
     }
 
-    /// <summary>
-    /// A new server replaces old bindings and finishes deletions. What it has written is no fault of the snapshot. Asking etcd also shows
-    /// that the difference does not come from its death.
-    /// </summary>
     internal static async Task<string?> ObjectDifferenceAsync(
         ObjectComparison comparison,
         EtcdClient etcd,
@@ -263,40 +277,46 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
     {
         foreach (var (key, stored, modRevision) in sample)
         {
-            if (
-                await comparison.DifferenceAsync(key, stored, modRevision, cancel) is { } difference
-                && (await etcd.KeyValues.GetAsync(key, cancel))?.ModRevision == modRevision
-            )
+            var difference = await comparison.DifferenceAsync(key, stored, modRevision, cancel);
+            if (difference is null)
+                continue;
+
+            // A new API server replaces old bindings and finishes deletions, which is no fault of the snapshot. So a difference counts
+            // only if the key is unchanged. This read also throws if the difference comes from etcd having died.
+            var current = await etcd.KeyValues.GetAsync(key, cancel);
+            if (current?.ModRevision == modRevision)
                 return difference;
         }
         return null;
     }
 
-    /// <summary>Some objects of each resource, so that none is missed for being rare.</summary>
+    /// <summary>Up to three objects of each resource, so that rare ones are covered too, but no more than 200 in all.</summary>
     private List<(string Key, JsonObject Object, long ModRevision)> Sample(SnapshotContents contents, string registry)
     {
         var names = contents
-            .Names.Where(n =>
-                n.StartsWith(registry, StringComparison.Ordinal) && !Internal.Any(i => n.StartsWith(registry + i, StringComparison.Ordinal))
-            )
-            .GroupBy(key => ResourceOf(key, registry))
-            .SelectMany(g => random.GetItems(g.ToArray(), ObjectsOfEach).Distinct())
+            .Names.Where(name => IsObject(name, registry))
+            .GroupBy(name => ResourceOf(name, registry))
+            .SelectMany(resource => random.GetItems(resource.ToArray(), ObjectsOfEach).Distinct())
             .Take(MostObjects);
-        return
-        [
-            .. contents
-                .ValuesOf(names)
-                .Select(v =>
-                    (
-                        Key: Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(v.Key)),
-                        Object: StoredValue.Parse(v.Value.Value),
-                        v.Value.ModRevision
-                    )
-                )
-                .Where(v => v.Object?["kind"] is not null)
-                .Select(v => (v.Key, v.Object!, v.ModRevision)),
-        ];
+
+        List<(string Key, JsonObject Object, long ModRevision)> sample = [];
+        foreach (var (name, value) in contents.ValuesOf(names))
+        {
+            // An encrypted value cannot be parsed here. The scratch server decrypts all of those before it is ready.
+            var stored = StoredValue.Parse(value.Value);
+            if (stored?["kind"] is null)
+                continue;
+
+            // The snapshot's names have one character for each byte of the key.
+            var key = Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(name));
+            sample.Add((key, stored, value.ModRevision));
+        }
+        return sample;
     }
+
+    private static bool IsObject(string key, string registry) =>
+        key.StartsWith(registry, StringComparison.Ordinal)
+        && !Internal.Any(own => key.StartsWith(registry + own, StringComparison.Ordinal));
 
     /// <summary>
     /// <c>/registry/pods/default/web</c> → <c>pods</c>; <c>/registry/services/specs/default/web</c> → <c>services/specs</c>.
@@ -309,12 +329,11 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
             : parts[0];
     }
 
-    /// <param name="Keys">The names of those that its objects are encrypted with.</param>
     private sealed record Subject(
         string File,
         SnapshotContents Contents,
         string Prefix,
-        IReadOnlyCollection<string> Keys,
+        IReadOnlyCollection<string> EncryptionKeyNames,
         string? EncryptionConfig
     );
 

@@ -176,15 +176,15 @@ internal sealed class EtcdDataSwap(EtcdHosts etcdHosts, ISteps steps, TimeProvid
             {
                 var members = await membership.ListAsync(cancel);
                 problem =
-                    members.FirstOrDefault(m => !m.Healthy) is { } ill ? $"{ill.Called}: {ill.Error}"
+                    members.FirstOrDefault(m => !m.Healthy) is { } unhealthy ? $"{unhealthy.Called}: {unhealthy.Error}"
                     : members.Any(m => m.Revision < journal.Revision) ? "it still has the old data"
                     : "";
                 if (problem.Length == 0)
                     return $"{members.Count} members";
             }
-            catch (EtcdException silent)
+            catch (EtcdException unavailable)
             {
-                problem = silent.Message;
+                problem = unavailable.Message;
             }
             if (!await poll.NextAsync(cancel))
                 throw new ClusterException($"the data is restored, but etcd is not healthy after {Timeout.TotalSeconds:0} s: {problem}")

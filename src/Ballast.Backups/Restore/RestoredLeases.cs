@@ -3,7 +3,6 @@ using Ballast.Admin;
 using Ballast.Client;
 using Ballast.Client.LeaderElection;
 using Ballast.ComponentBase.Waiting;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Backups.Restore;
@@ -51,10 +50,7 @@ public sealed class RestoredLeases(ApiClient api, long restoredAt, TimeProvider 
             _releasedAt[name] = ResourceVersions.Parse(released.Metadata.ResourceVersion);
             return false;
         }
-        catch (Exception failure)
-            when (!cancel.IsCancellationRequested
-                && failure is HttpOperationException or HttpRequestException or IOException or OperationCanceledException
-            )
+        catch (Exception failure) when (failure.IsApiFailureOrDeadline(cancel))
         {
             return false; // A conflict, or an API server that has only just started.
         }

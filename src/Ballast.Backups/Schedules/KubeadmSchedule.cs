@@ -101,9 +101,9 @@ public sealed class KubeadmSchedule(KubeadmHostSet host, string program, ISteps 
         {
             await etcd.KeyValues.CurrentRevisionAsync(cancel);
         }
-        catch (EtcdException silent)
+        catch (EtcdException unavailable)
         {
-            throw new ClusterException($"etcd does not answer: {silent.Message}")
+            throw new ClusterException($"etcd does not answer: {unavailable.Message}")
             {
                 Hint = "if the API server's manifest does not lead to it, add --etcd-servers and the other --etcd flags",
             };
@@ -214,9 +214,9 @@ public sealed class KubeadmSchedule(KubeadmHostSet host, string program, ISteps 
         {
             return await store.ListAsync(await BackupOwner.ReadAsync(etcd.KeyValues, ClusterEtcd.PrefixOf(Paths), cancel), cancel);
         }
-        catch (EtcdException silent)
+        catch (EtcdException unavailable)
         {
-            throw new ClusterException($"etcd does not answer any more: {silent.Message}") { Hint = "ballast etcd health" };
+            throw new ClusterException($"etcd does not answer any more: {unavailable.Message}") { Hint = "ballast etcd health" };
         }
     }
 }

@@ -44,7 +44,7 @@ internal sealed class KubeletJobs(ApiClient api, TimeProvider time)
         {
             return new() { Failure = $"the kubelet of node {node} cannot do that: it needs Ballast 0.13.0 or later" };
         }
-        catch (Exception failed) when (failed is HttpOperationException or HttpRequestException or IOException or JsonException)
+        catch (Exception failed) when (failed.IsApiFailure || failed is JsonException)
         {
             cancel.ThrowIfCancellationRequested();
             return new() { Failure = $"node {node} cannot be asked: {failed.ApiMessage}" };

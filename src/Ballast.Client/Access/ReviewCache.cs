@@ -2,7 +2,6 @@ using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Caching;
 using Ballast.ComponentBase.Serving;
 using k8s;
-using k8s.Autorest;
 using k8s.Models;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -42,7 +41,7 @@ internal sealed class ReviewCache<T>(ApiClient api, Func<T, bool> isGranted, Fun
             into.Set(key, answer, lifetime(answer));
             return answer;
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException or OperationCanceledException)
+        catch (Exception e) when (e.IsApiFailure || e is OperationCanceledException)
         {
             logger.LogWarning("Unable to review a request: {Error}", e.ApiMessage);
             throw new RequestRefusedException(StatusCodes.Status503ServiceUnavailable, "the API server cannot review this request");

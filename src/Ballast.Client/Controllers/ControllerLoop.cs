@@ -58,7 +58,7 @@ public sealed class ControllerLoop<TKey>(
                     // A conflict only means that the cache lags briefly, which operators do not need to see.
                     if (e is HttpOperationException { Response.StatusCode: System.Net.HttpStatusCode.Conflict })
                         logger.LogDebug("{Controller}: {Key} was modified concurrently, retrying: {Message}", name, key, e.ApiMessage);
-                    else if (e is HttpOperationException or HttpRequestException or OperationCanceledException or TimeoutException)
+                    else if (e.IsApiFailure || e is OperationCanceledException)
                         logger.LogWarning("{Controller}: {Key} failed, trying again: {Message}", name, key, e.ApiMessage);
                     else
                         logger.LogError(e, "{Controller}: {Key} failed, trying again", name, key);

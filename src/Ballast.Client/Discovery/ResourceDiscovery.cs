@@ -119,7 +119,7 @@ public sealed class ResourceDiscovery(ApiClient client, TimeProvider? time = nul
         {
             return (await ResourcesOfAsync(version, cancel), null);
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException)
+        catch (Exception e) when (e.IsApiFailure)
         {
             return ([], e.ApiMessage);
         }

@@ -12,14 +12,27 @@ namespace Ballast.Client.Fencing;
 public sealed class FenceProof(FencingPromise promise, TimeSpan unchangedFor, TimeProvider time)
 {
     private readonly long _asked = time.GetTimestamp();
-    private readonly HashSet<string> _quiet = [];
 
-    public bool Holds => unchangedFor >= FencingTimes.Safe && promise.Peers.Count(p => _quiet.Contains(p.Node)) >= promise.ReportsNeeded;
+    /// <summary>The peers that have granted no permit in the span before the round began.</summary>
+    private readonly HashSet<string> _withoutGrant = [];
 
-    /// <summary>Notes an answer as it arrives. The peer measured at some moment since the question, so that much may not count.</summary>
+    public bool Holds
+    {
+        get
+        {
+            var reports = promise.Peers.Count(peer => _withoutGrant.Contains(peer.Node));
+            return unchangedFor >= FencingTimes.Safe && reports >= promise.ReportsNeeded;
+        }
+    }
+
+    /// <summary>Notes an answer as it arrives.</summary>
+    /// <remarks>
+    /// All reports must cover the same span: the 20 s before the round began. If an answer takes 3 s, the peer may have measured at the end
+    /// of those, so it has to report 23 s.
+    /// </remarks>
     public void Report(string peer, TimeSpan sinceGranted)
     {
         if (sinceGranted >= FencingTimes.Safe + time.GetElapsedTime(_asked))
-            _quiet.Add(peer);
+            _withoutGrant.Add(peer);
     }
 }

@@ -21,10 +21,10 @@ public sealed record FencingPromise(string Id, IReadOnlyList<KubeletAddress> Pee
     /// </summary>
     public string Taint { get; init; } = FencingMarks.Fenced;
 
-    /// <summary>Half of the peers: with the node itself, a majority.</summary>
+    /// <summary>How many peers must grant a permit: half of them, which is a majority with the node itself. Of three peers, two.</summary>
     public int GrantsNeeded => Math.Max(1, (Peers.Count + 1) / 2);
 
-    /// <summary>So many that the others cannot have given a permit.</summary>
+    /// <summary>How many peers must report that they have granted none, so that the rest are too few for a permit. Of three, two.</summary>
     public int ReportsNeeded => Peers.Count / 2 + 1;
 
     /// <summary>Null if it promises nothing.</summary>
@@ -33,19 +33,27 @@ public sealed record FencingPromise(string Id, IReadOnlyList<KubeletAddress> Pee
     /// <summary>Null if it promises nothing, or is no promise.</summary>
     public static FencingPromise? Parse(string? text)
     {
+        if (text is null)
+            return null;
+        Stored? stored;
         try
         {
-            if (text is null || JsonCodec.Web.Deserialize<Stored>(text) is not ({ } id, { } peers, [_, ..] pods, var taint))
-                return null;
-            List<KubeletAddress> known = [.. peers.Select(KubeletAddress.Parse).OfType<KubeletAddress>().DistinctBy(peer => peer.Node)];
-            return known.Count == peers.Length && known.Count <= FencingMarks.MostPeers
-                ? new(id, known, pods) { Taint = taint == FencingMarks.Fenced ? taint : FencingMarks.OutOfService }
-                : null;
+            stored = JsonCodec.Web.Deserialize<Stored>(text);
         }
         catch (JsonException)
         {
             return null;
         }
+        if (stored?.Id is null || stored.Peers is null || stored.Pods is null || stored.Pods.Length == 0)
+            return null;
+
+        // With a peer that is left out or counted twice, the majorities would be wrong.
+        List<KubeletAddress> peers = [.. stored.Peers.Select(KubeletAddress.Parse).OfType<KubeletAddress>().DistinctBy(peer => peer.Node)];
+        if (peers.Count != stored.Peers.Length || peers.Count > FencingMarks.MostPeers)
+            return null;
+
+        var taint = stored.Taint == FencingMarks.Fenced ? FencingMarks.Fenced : FencingMarks.OutOfService;
+        return new FencingPromise(stored.Id, peers, stored.Pods) { Taint = taint };
     }
 
     public override string ToString() => JsonCodec.Web.Serialize(new Stored(Id, [.. Peers.Select(peer => $"{peer}")], [.. Pods], Taint));

@@ -10,32 +10,52 @@ public sealed class SelfFence(TimeProvider time)
     private static readonly TimeSpan AfterRestart = TimeSpan.FromSeconds(4);
 
     private readonly List<FencingPromise> _promises = [];
+
+    /// <summary>Pods that the control plane may take for stopped. They must not start until the promise on the Node is replaced.</summary>
     private readonly HashSet<string> _held = [];
+
+    /// <summary>When the last request was sent that earned a permit.</summary>
     private long? _permit;
+
     private long _resumed;
     private bool _hasLapsed;
 
-    /// <summary>Those that it keeps. There are several while it does not know which of them the API has.</summary>
+    /// <summary>The promises that it keeps. There are several while it does not know which of them the API has.</summary>
     public IReadOnlyList<FencingPromise> Promises => [.. _promises];
 
     public IReadOnlyList<string> Pods => [.. _promises.SelectMany(promise => promise.Pods).Distinct()];
 
-    /// <summary>Null after a restart, until there is one.</summary>
+    /// <summary>Null after a restart of the kubelet, until it has a permit.</summary>
     public TimeSpan? PermitAge => _permit is { } permit ? time.GetElapsedTime(permit) : null;
 
-    /// <summary>Stays true until <see cref="Stopped"/>: by then the control plane may have its proof, whatever permit comes later.</summary>
-    public bool MustStop =>
-        _hasLapsed |=
-            _promises.Count > 0 && (PermitAge is { } age ? age >= FencingTimes.Stop : time.GetElapsedTime(_resumed) >= AfterRestart);
-
     /// <summary>
-    /// What the watchdog may be set to now; null to leave it alone. Half of what is left, because Linux starts the timeout over when a
-    /// process dies with the device open.
+    /// Stays true until <see cref="Stopped"/>: by then the control plane may have its proof, whatever permit comes later.
     /// </summary>
-    public TimeSpan? WatchdogTimeout =>
-        _promises.Count > 0 && (FencingTimes.Reset - PermitAge) / 2 is { TotalSeconds: >= 1 } half
-            ? TimeSpan.FromSeconds(Math.Floor(half.TotalSeconds))
-            : null;
+    public bool MustStop
+    {
+        get
+        {
+            if (_promises.Count > 0 && IsPastDeadline())
+                _hasLapsed = true;
+            return _hasLapsed;
+        }
+    }
+
+    /// <summary>What the watchdog may be set to now, in whole seconds; null to leave it alone.</summary>
+    /// <remarks>
+    /// It is half of what is left until <see cref="FencingTimes.Reset"/>, because Linux starts the timeout over when a process dies with
+    /// the device open. With 10 s left, it is set to 5 s. If the kubelet dies just before those are over, the reset still comes in time.
+    /// </remarks>
+    public TimeSpan? WatchdogTimeout
+    {
+        get
+        {
+            if (_promises.Count == 0 || PermitAge is not { } age)
+                return null;
+            var seconds = Math.Floor(((FencingTimes.Reset - age) / 2).TotalSeconds);
+            return seconds >= 1 ? TimeSpan.FromSeconds(seconds) : null;
+        }
+    }
 
     /// <summary>Some pods wait until a new promise, or an empty one, is written.</summary>
     public bool HoldsPods => _held.Count > 0;
@@ -96,6 +116,13 @@ public sealed class SelfFence(TimeProvider time)
         _held.UnionWith(Pods);
         _promises.Clear();
         _hasLapsed = false;
+    }
+
+    private bool IsPastDeadline()
+    {
+        if (PermitAge is { } age)
+            return age >= FencingTimes.Stop;
+        return time.GetElapsedTime(_resumed) >= AfterRestart;
     }
 
     private void Permit(long sent)

@@ -128,13 +128,7 @@ internal sealed class Reflector<T>(
             }
             catch (Exception e)
                 when (!cancel.IsCancellationRequested
-                    && e
-                        is HttpOperationException
-                            or HttpRequestException
-                            or IOException
-                            or OperationCanceledException
-                            or WatchFailedException
-                            or System.Text.Json.JsonException
+                    && (e.IsApiFailure || e is OperationCanceledException or WatchFailedException or System.Text.Json.JsonException)
                 )
             {
                 _isInterrupted = true;

@@ -10,15 +10,19 @@ namespace Ballast.Client.LeaderElection;
 /// <param name="accepts">Whether a port accepts connections.</param>
 public sealed class EarlyTakeover(IPEndPoint own, Func<IPEndPoint, CancellationToken, Task<bool>> accepts)
 {
-    private string? _reached;
+    /// <summary>The last holder whose port has accepted a connection from us.</summary>
+    private string? _reachedHolder;
 
     /// <summary>Null to leave a frozen leader its whole lease.</summary>
     public FrozenTakeover? Frozen { get; init; }
 
     internal IPEndPoint Own => own;
 
-    /// <summary>Whether the holder's port has accepted a connection before. One behind a firewall looks dead all the time.</summary>
-    internal bool CanJudge(LeaderElectionRecord record) => record.Endpoint is not null && record.HolderIdentity == _reached;
+    /// <summary>
+    /// Whether the holder's port has accepted a connection before. Only then does a failed connection mean anything: a holder behind a
+    /// firewall looks dead all the time.
+    /// </summary>
+    internal bool HasReached(LeaderElectionRecord record) => record.Endpoint is not null && record.HolderIdentity == _reachedHolder;
 
     /// <summary>Whether the holder agreed to be replaced early, has missed a renewal, and is dead or frozen.</summary>
     internal async Task<bool> IsGoneAsync(
@@ -28,14 +32,19 @@ public sealed class EarlyTakeover(IPEndPoint own, Func<IPEndPoint, CancellationT
         CancellationToken cancel
     )
     {
-        if (record.Endpoint is not { } holder)
+        if (record.Endpoint is null)
             return false;
-        if (CanJudge(record))
-            return await IsFrozenAsync() || (overdue && !await accepts(holder, cancel));
-        if (await accepts(holder, cancel))
-            _reached = record.HolderIdentity;
-        return false;
 
-        async Task<bool> IsFrozenAsync() => Frozen is not null && await Frozen.MayReplaceAsync(record, overdue, options, cancel);
+        if (!HasReached(record))
+        {
+            if (await accepts(record.Endpoint, cancel))
+                _reachedHolder = record.HolderIdentity;
+            return false;
+        }
+
+        // This is asked even while the holder is not overdue, because it keeps track of late renewals.
+        if (Frozen is not null && await Frozen.MayReplaceAsync(record, overdue, options, cancel))
+            return true;
+        return overdue && !await accepts(record.Endpoint, cancel);
     }
 }

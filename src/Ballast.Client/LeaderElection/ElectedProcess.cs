@@ -4,6 +4,7 @@ using Ballast.Client.Remediation;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.Serving;
+using Ballast.ComponentBase.Waiting;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -39,34 +40,26 @@ public sealed class ElectedProcess : IAsyncDisposable
         _logger = context.Logs.CreateLogger<ElectedProcess>();
         if (!configuration.Enabled)
             return;
+
         var (_, options, ns, name) = configuration;
-        _events = new(client, client.UserAgent, "", context.Time, context.Logs.CreateLogger<EventRecorder>());
+        _events = new EventRecorder(client, client.UserAgent, "", context.Time, context.Logs.CreateLogger<EventRecorder>());
         var lease = new LeaseLock(client, ns, name, LeaseLock.NewIdentity(Environment.MachineName), _events)
         {
-            Hedge = new(options.RenewDeadline / 4, context.Time),
+            Hedge = new Hedge(options.RenewDeadline / 4, context.Time),
             Spare = spare,
         };
-        var gate = new RemediationGate(client, _events, context.Time);
-        var target = new V1ObjectReference
+
+        EarlyTakeover? earlyTakeover = null;
+        if (earlyTakeoverAt is not null)
         {
-            ApiVersion = "coordination.k8s.io/v1",
-            Kind = "Lease",
-            NamespaceProperty = ns,
-            Name = name,
-        };
-        _elector = new(lease, options, name, context.Time, Random.Shared, context.Logs.CreateLogger<LeaderElector>())
+            var gate = new RemediationGate(client, _events, context.Time);
+            earlyTakeover = CreateEarlyTakeover(earlyTakeoverAt, gate, ns, name, context.Time);
+        }
+
+        _elector = new LeaderElector(lease, options, name, context.Time, Random.Shared, context.Logs.CreateLogger<LeaderElector>())
         {
             Resumes = true,
-            EarlyTakeover = earlyTakeoverAt is null
-                ? null
-                : new(earlyTakeoverAt, (peer, cancel) => TcpProbe.AcceptsAsync(peer, context.Time, cancel))
-                {
-                    Frozen = new(
-                        (peer, timeout) => TcpProbe.IsIgnoredAsync(peer, timeout, context.Time),
-                        (reason, cancel) => gate.TryBeginAsync(RemediationKind.LeaderTakeover, target, reason, cancel),
-                        context.Time
-                    ),
-                },
+            EarlyTakeover = earlyTakeover,
         };
     }
 
@@ -105,6 +98,23 @@ public sealed class ElectedProcess : IAsyncDisposable
 
     /// <summary>Sends the last events.</summary>
     public ValueTask DisposeAsync() => _events?.DisposeAsync() ?? default;
+
+    private static EarlyTakeover CreateEarlyTakeover(IPEndPoint own, RemediationGate gate, string ns, string name, TimeProvider time)
+    {
+        var lease = new V1ObjectReference
+        {
+            ApiVersion = "coordination.k8s.io/v1",
+            Kind = "Lease",
+            NamespaceProperty = ns,
+            Name = name,
+        };
+        var frozen = new FrozenTakeover(
+            isIgnored: (peer, timeout) => TcpProbe.IsIgnoredAsync(peer, timeout, time),
+            askGate: (reason, cancel) => gate.TryBeginAsync(RemediationKind.LeaderTakeover, lease, reason, cancel),
+            time
+        );
+        return new EarlyTakeover(own, accepts: (peer, cancel) => TcpProbe.AcceptsAsync(peer, time, cancel)) { Frozen = frozen };
+    }
 
     private async Task<int> LeadAsync(Func<CancellationToken, Task> lead, CancellationToken cancel)
     {

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Text.Json;
 using k8s.Autorest;
 using Microsoft.Extensions.Logging;
 using Prometheus;
@@ -19,11 +21,16 @@ public enum LeadershipEnd
 
 /// <summary>client-go's leader election, on a monotonic clock. For one <see cref="RunAsync"/>.</summary>
 /// <remarks>
-/// A candidate takes the lock when it has seen the record unchanged for the lease duration by its own monotonic clock, when the holder is
-/// empty or when there is no record. The leader's time runs from just before the renewal that succeeded was sent, so it is over before any
-/// candidate's is, whatever their wall clocks say and however long an answer took. Its work is cancelled at the renew deadline and has
-/// until the lease duration to end. <see cref="MayAct"/> is the same clock, for guarding actions other than API requests; clients take
-/// <see cref="Fence"/>.
+/// With the default times, a leader that is cut off from the API goes like this:
+/// <code>
+///  0 s  It sends its last renewal that succeeds. Its own time counts from here.
+///       A candidate sees that renewal a moment later. The candidate's time counts from there.
+/// 10 s  The renew deadline. The leader's work is cancelled, and it sends no more writes.
+/// 15 s  The lease duration. The work must have ended. A moment later, the candidate takes the lock.
+/// </code>
+/// So the leader's time is always over first, whatever the wall clocks say, and however long an answer took. A candidate need not wait if
+/// there is no record, if its holder is empty, or in an <see cref="EarlyTakeover"/>.
+/// <para>API clients take <see cref="Fence"/>. Any other action of the leader must check <see cref="MayAct"/> first.</para>
 /// </remarks>
 public sealed class LeaderElector
 {
@@ -50,12 +57,18 @@ public sealed class LeaderElector
     private readonly Gauge.Child _transitions;
 
     /// <summary>Completed when a server has refused a write: it knows that someone else leads.</summary>
-    private readonly TaskCompletionSource _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _fenceRefused = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>The record as last read or written.</summary>
     private LeaderElectionRecord? _observed;
+
+    /// <summary>When that record was first seen. A candidate counts from here.</summary>
     private long _observedAt;
+
+    /// <summary>When our last successful write was sent. The leader counts from here.</summary>
     private long _renewedAt;
-    private string _reported = "";
+
+    private string _reportedLeader = "";
     private volatile bool _leading;
     private bool _hasLed;
 
@@ -81,7 +94,7 @@ public sealed class LeaderElector
         _time = time;
         _random = random;
         _logger = logger;
-        Fence = new(leaderLock.Description, leaderLock.Identity, () => MayAct, OnRefused);
+        Fence = new(leaderLock.Description, leaderLock.Identity, () => MayAct, OnFenceRefused);
         _transitions = Transitions.WithLabels(name);
         _status = MasterStatus.WithLabels(name);
         _status.Set(0);
@@ -94,8 +107,8 @@ public sealed class LeaderElector
     public EarlyTakeover? EarlyTakeover { get; init; }
 
     /// <summary>
-    /// Whether a leader that could not renew in time campaigns again, and runs its work anew. It does only while nobody else has led: the
-    /// fence would let a late write of its earlier term pass.
+    /// Whether a leader that has missed its renew deadline keeps trying to renew, and then runs its work anew. It gives up once another
+    /// process has led: the fence knows only the holder's name, so it would let a delayed write from the earlier term pass.
     /// </summary>
     public bool Resumes { get; init; }
 
@@ -106,15 +119,31 @@ public sealed class LeaderElector
     public bool MayAct => MayActFor > TimeSpan.Zero;
 
     /// <summary>How long this process remains leader without another renewal; zero or less if it is not the leader. Thread-safe.</summary>
-    public TimeSpan MayActFor => _leading && !_refused.Task.IsCompleted ? Remaining(_options.RenewDeadline) : TimeSpan.Zero;
+    public TimeSpan MayActFor => _leading && !HasFenceRefused ? UntilRenewDeadline : TimeSpan.Zero;
+
+    private bool HasFenceRefused => _fenceRefused.Task.IsCompleted;
+
+    private bool IsDeposed => HasFenceRefused || _observed!.HolderIdentity != _lock.Identity;
+
+    private TimeSpan SinceRenewal => _time.GetElapsedTime(Volatile.Read(ref _renewedAt));
+
+    private TimeSpan UntilRenewDeadline => _options.RenewDeadline - SinceRenewal;
+
+    /// <summary>Until the holder's next renewal should have been seen.</summary>
+    private TimeSpan UntilOverdue => _options.RetryPeriod * 1.1 - _time.GetElapsedTime(_observedAt);
+
+    /// <summary>An answer after the renew deadline is of no use. With any shorter timeout, a slow API would cost the leadership.</summary>
+    private TimeSpan RequestTimeout => _leading ? Shorter(_options.RenewDeadline, UntilRenewDeadline) : _options.RenewDeadline;
 
     /// <summary>
     /// Why this process should be restarted, or null: it leads and has not renewed for <paramref name="tolerance"/> beyond the lease.
     /// </summary>
-    public string? Check(TimeSpan tolerance) =>
-        _leading && Remaining(_options.LeaseDuration + tolerance) < TimeSpan.Zero
-            ? $"failed election to renew leadership on lease {_lock.Description}"
-            : null;
+    public string? Check(TimeSpan tolerance)
+    {
+        if (_leading && SinceRenewal > _options.LeaseDuration + tolerance)
+            return $"failed election to renew leadership on lease {_lock.Description}";
+        return null;
+    }
 
     /// <summary>
     /// Waits to become the leader, then runs <paramref name="lead"/> until it ends, leadership is lost or the caller cancels.
@@ -131,6 +160,7 @@ public sealed class LeaderElector
             return LeadershipEnd.Stopped;
         _logger.LogInformation("Successfully acquired lease {Lease} as {Identity}", _lock.Description, _lock.Identity);
         _lock.RecordEvent("became leader");
+
         var (end, work) = await LeadAsync(lead, cancel);
         while (end == LeadershipEnd.Lost && Resumes && !work.IsFaulted && !IsDeposed)
         {
@@ -149,27 +179,27 @@ public sealed class LeaderElector
         return LeadershipEnd.Stopped;
     }
 
-    private bool IsDeposed => _refused.Task.IsCompleted || _observed!.HolderIdentity != _lock.Identity;
-
     /// <summary>Runs the work for as long as the lock is held.</summary>
     private async Task<(LeadershipEnd End, Task Work)> LeadAsync(Func<CancellationToken, Task> lead, CancellationToken cancel)
     {
-        _leading = _hasLed = true;
+        _hasLed = true;
+        _leading = true;
         _status.Set(1);
         using var term = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var work = Task.Run(() => lead(term.Token), CancellationToken.None);
-        var held = await HoldAsync(work, cancel);
-        _leading &= held; // on loss nothing more may be sent, whatever the work still tries
+
+        var end = await RenewWhileWorkingAsync(work, cancel);
+
+        // Work that stops in order may still write. After a loss, nothing more may be sent.
+        if (end == LeadershipEnd.Lost)
+            _leading = false;
         await term.CancelAsync();
-        var ended = await EndedInTimeAsync(work);
+        if (!await EndsInTimeAsync(work))
+            end = LeadershipEnd.StillActing;
+
         _leading = false;
         _status.Set(0);
-        return (
-            !ended ? LeadershipEnd.StillActing
-            : held ? LeadershipEnd.Stopped
-            : LeadershipEnd.Lost,
-            work
-        );
+        return (end, work);
     }
 
     /// <summary>False if the caller cancelled, or the lock is no longer this process's.</summary>
@@ -218,28 +248,42 @@ public sealed class LeaderElector
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var changed = _lock.WaitForChangeAsync(either.Token);
-        // No record seen yet means that the API is still starting and there is no leader: retry soon.
-        var rhythm =
-            (_observed is null ? _options.RetryPeriod / 4 : _options.RetryPeriod)
-            * (1 + _random.NextDouble() * LeaderElectionOptions.JitterFactor);
-        var pause = _observed is { } record && UntilExpiry(record) is { Ticks: > 0 } left ? Least(rhythm, left) : rhythm;
-        if (_observed is { } held && EarlyTakeover?.CanJudge(held) == true)
-            pause = Least(pause, UntilOverdue > TimeSpan.Zero ? UntilOverdue : _options.OverduePause);
-        var period = Task.Delay(pause, _time, either.Token);
-        await Task.WhenAny(changed, period);
+        var elapsed = Task.Delay(CandidateDelay(), _time, either.Token);
+        await Task.WhenAny(changed, elapsed);
+
         await either.CancelAsync();
-        await Quietly(Task.WhenAll(changed, period));
+        await Quietly(Task.WhenAll(changed, elapsed));
         cancel.ThrowIfCancellationRequested();
     }
 
-    /// <returns>
-    /// False if the lock was not renewed by the deadline or is another's; true if the work ended or the caller cancelled.
-    /// </returns>
-    private async Task<bool> HoldAsync(Task work, CancellationToken cancel)
+    private TimeSpan CandidateDelay()
+    {
+        var jitter = 1 + _random.NextDouble() * LeaderElectionOptions.JitterFactor;
+
+        // No record has been seen yet, so the API is probably still starting, and there is no leader.
+        if (_observed is null)
+            return _options.RetryPeriod / 4 * jitter;
+
+        var delay = _options.RetryPeriod * jitter;
+        var untilExpiry = UntilExpiry(_observed);
+        if (untilExpiry > TimeSpan.Zero)
+            delay = Shorter(delay, untilExpiry);
+
+        // For an early takeover, wake when the holder misses a renewal, and look often from then on.
+        if (EarlyTakeover is not null && EarlyTakeover.HasReached(_observed))
+        {
+            var untilOverdue = UntilOverdue;
+            delay = Shorter(delay, untilOverdue > TimeSpan.Zero ? untilOverdue : _options.OverduePause);
+        }
+        return delay;
+    }
+
+    /// <summary>Renews the lock until the work ends, the caller cancels, or the lock is lost.</summary>
+    private async Task<LeadershipEnd> RenewWhileWorkingAsync(Task work, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var over = Task.WhenAny(work, _refused.Task);
-        var stopped = over.ContinueWith(
+        var workEndedOrRefused = Task.WhenAny(work, _fenceRefused.Task);
+        var stopping = workEndedOrRefused.ContinueWith(
             _ => stop.CancelAsync(),
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,
@@ -249,101 +293,126 @@ public sealed class LeaderElector
         {
             while (true)
             {
-                // From the sending of the last renewal, as the deadline is: after a slow answer the next is due at once.
-                await Task.Delay(Least(Remaining(_options.RetryPeriod), Remaining(_options.RenewDeadline)), _time, stop.Token);
-                // A renewal without an answer may have been written, and a second one would then only conflict with it.
-                for (var isFirst = true; !await TryAcquireOrRenewAsync(isOptimistic: isFirst, stop.Token); isFirst = false)
-                {
-                    if (Remaining(_options.RenewDeadline) <= TimeSpan.Zero)
-                    {
-                        _logger.LogError("Failed to renew lease {Lease}: the renew deadline has passed", _lock.Description);
-                        return false;
-                    }
-                    if (_observed!.HolderIdentity != _lock.Identity)
-                    {
-                        _logger.LogError("Lost lease {Lease} to {Holder}", _lock.Description, _observed.HolderIdentity);
-                        return false;
-                    }
-                    await Task.Delay(Least(_options.RetryPeriod / 4, Remaining(_options.RenewDeadline)), _time, stop.Token);
-                }
+                // The period counts from when the last renewal was sent. After a slow answer, the next one is due at once.
+                var untilDue = _options.RetryPeriod - SinceRenewal;
+                await Task.Delay(Shorter(untilDue, UntilRenewDeadline), _time, stop.Token);
+                if (!await RenewBeforeDeadlineAsync(stop.Token))
+                    return LeadershipEnd.Lost;
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            return !_refused.Task.IsCompleted;
+            return HasFenceRefused ? LeadershipEnd.Lost : LeadershipEnd.Stopped;
         }
         finally
         {
-            if (over.IsCompleted)
-                await stopped; // it touches the token source that is disposed next
+            if (workEndedOrRefused.IsCompleted)
+                await stopping; // It touches the token source that is disposed next.
         }
     }
 
-    private void OnRefused(string message)
+    /// <returns>False if the renew deadline has passed, or another process has the lock.</returns>
+    private async Task<bool> RenewBeforeDeadlineAsync(CancellationToken cancel)
     {
-        if (_refused.TrySetResult())
+        var isOptimistic = true;
+        while (!await TryAcquireOrRenewAsync(isOptimistic, cancel))
+        {
+            if (UntilRenewDeadline <= TimeSpan.Zero)
+            {
+                _logger.LogError("Failed to renew lease {Lease}: the renew deadline has passed", _lock.Description);
+                return false;
+            }
+            if (_observed!.HolderIdentity != _lock.Identity)
+            {
+                _logger.LogError("Lost lease {Lease} to {Holder}", _lock.Description, _observed.HolderIdentity);
+                return false;
+            }
+            await Task.Delay(Shorter(_options.RetryPeriod / 4, UntilRenewDeadline), _time, cancel);
+
+            // The failed renewal may have been written after all. Writing again without a read would only conflict with it.
+            isOptimistic = false;
+        }
+        return true;
+    }
+
+    private void OnFenceRefused(string message)
+    {
+        if (_fenceRefused.TrySetResult())
             _logger.LogError("Lost lease {Lease}: a write was refused: {Message}", _lock.Description, message);
     }
 
-    /// <summary>
-    /// As in client-go: renew if we lead, acquire if the lock is free, otherwise only observe.
-    /// </summary>
+    /// <summary>One attempt, as in client-go: renew if we lead, acquire if the lock is free, otherwise only observe.</summary>
+    /// <param name="isOptimistic">Whether to try a write without a read first, as the leader usually can.</param>
+    /// <param name="cancel">Cancels the attempt.</param>
+    /// <returns>True if the lock was written, and is ours.</returns>
     private async Task<bool> TryAcquireOrRenewAsync(bool isOptimistic, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
-        using var limit = new CancellationTokenSource(RequestTimeout, _time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
+        using var timeout = new CancellationTokenSource(RequestTimeout, _time);
+        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
         try
         {
-            if (isOptimistic && await TryRenewFastAsync(_observed!, both.Token))
+            if (isOptimistic && await TryRenewWithoutReadAsync(_observed!, attempt.Token))
                 return true;
-            var current = await _lock.GetAsync(both.Token);
-            limit.CancelAfter(RequestTimeout); // a slow read does not cut the write short
-            // A lock that was deleted while this process was away does not tell whether another has led.
-            if (current is null && _hasLed && !_leading)
-                current = _observed! with { HolderIdentity = "" };
-            if (current is null)
-                return await WriteAsync(NewRecord(transitions: 0, acquired: null), _lock.CreateAsync, both.Token);
-            if (current != _observed)
-                Observe(current);
-            var ours = current.HolderIdentity == _lock.Identity;
-            if (!ours && _hasLed)
-                return false; // taken by another meanwhile: our term is over, whoever leads now
-            if (!ours && !await IsFreeAsync(current, both.Token))
-                return false;
-            return await WriteAsync(
-                ours ? NewRecord(current.LeaderTransitions, current.AcquireTime) : NewRecord(current.LeaderTransitions + 1, acquired: null),
-                _lock.UpdateAsync,
-                both.Token
-            );
+
+            var current = await _lock.GetAsync(attempt.Token);
+            timeout.CancelAfter(RequestTimeout); // A slow read does not cut the write short.
+            return await WriteIfAllowedAsync(current, attempt.Token);
         }
-        catch (Exception e)
-            when (!cancel.IsCancellationRequested
-                && e
-                    is HttpOperationException
-                        or HttpRequestException
-                        or IOException
-                        or OperationCanceledException
-                        or System.Text.Json.JsonException
-            )
+        catch (HttpOperationException e) when (e.Response.StatusCode == HttpStatusCode.Conflict && !cancel.IsCancellationRequested)
         {
-            if (e is HttpOperationException { Response.StatusCode: System.Net.HttpStatusCode.Conflict })
-                _logger.LogInformation("Lease {Lease} was changed by another candidate first", _lock.Description);
-            else
-                _logger.LogWarning(
-                    "Error retrieving or updating lease {Lease}: {Message}",
-                    _lock.Description,
-                    e is OperationCanceledException ? "no answer in time" : e.ApiMessage
-                );
+            _logger.LogInformation("Lease {Lease} was changed by another candidate first", _lock.Description);
             return false;
         }
+        catch (Exception e) when (e.IsApiFailureOrDeadline(cancel) || e is JsonException)
+        {
+            var message = e is OperationCanceledException ? "no answer in time" : e.ApiMessage;
+            _logger.LogWarning("Error retrieving or updating lease {Lease}: {Message}", _lock.Description, message);
+            return false;
+        }
+    }
+
+    /// <param name="current">The record that was just read; null if there is no lock.</param>
+    /// <param name="cancel">Cancels the attempt.</param>
+    private async Task<bool> WriteIfAllowedAsync(LeaderElectionRecord? current, CancellationToken cancel)
+    {
+        // The lock was deleted while we were trying to regain it. Another process may have led in between, so assume that one has.
+        // A record that is not ours makes IsDeposed true.
+        if (current is null && _hasLed && !_leading)
+            current = _observed! with { HolderIdentity = "" };
+
+        if (current is null)
+        {
+            await WriteAsync(NewRecord(transitions: 0, acquired: null), _lock.CreateAsync, cancel);
+            return true;
+        }
+
+        if (current != _observed)
+            Observe(current);
+        if (current.HolderIdentity == _lock.Identity)
+        {
+            await RenewAsync(current, cancel);
+            return true;
+        }
+
+        // A process never leads again after another has: see Resumes.
+        if (_hasLed)
+            return false;
+        if (!await IsFreeAsync(current, cancel))
+            return false;
+        await WriteAsync(NewRecord(current.LeaderTransitions + 1, acquired: null), _lock.UpdateAsync, cancel);
+        return true;
     }
 
     private async Task<bool> IsFreeAsync(LeaderElectionRecord record, CancellationToken cancel)
     {
         if (record.HolderIdentity.Length == 0 || UntilExpiry(record) <= TimeSpan.Zero)
             return true;
-        if (EarlyTakeover is null || !await EarlyTakeover.IsGoneAsync(record, UntilOverdue <= TimeSpan.Zero, _options, cancel))
+        if (EarlyTakeover is null)
+            return false;
+
+        var isOverdue = UntilOverdue <= TimeSpan.Zero;
+        if (!await EarlyTakeover.IsGoneAsync(record, isOverdue, _options, cancel))
             return false;
         _logger.LogWarning(
             "{Holder} missed a renewal and does not answer at {Endpoint}: taking over",
@@ -353,18 +422,13 @@ public sealed class LeaderElector
         return true;
     }
 
-    /// <summary>A later answer would be of no use. A shorter timeout would make a slow API a dead one.</summary>
-    private TimeSpan RequestTimeout => _leading ? Least(_options.RenewDeadline, Remaining(_options.RenewDeadline)) : _options.RenewDeadline;
-
-    /// <summary>Until the holder's next renewal should have been seen.</summary>
-    private TimeSpan UntilOverdue => _options.RetryPeriod * 1.1 - _time.GetElapsedTime(_observedAt);
-
-    /// <summary>Writes without reading first, as the leader usually may; if that is rejected, falls back to the slow path.</summary>
-    private async Task<bool> TryRenewFastAsync(LeaderElectionRecord mine, CancellationToken cancel)
+    /// <returns>False if the server refused the write. The caller then reads the lock.</returns>
+    private async Task<bool> TryRenewWithoutReadAsync(LeaderElectionRecord ours, CancellationToken cancel)
     {
         try
         {
-            return await WriteAsync(NewRecord(mine.LeaderTransitions, mine.AcquireTime), _lock.UpdateAsync, cancel);
+            await RenewAsync(ours, cancel);
+            return true;
         }
         catch (HttpOperationException e)
         {
@@ -377,17 +441,19 @@ public sealed class LeaderElector
         }
     }
 
-    private async Task<bool> WriteAsync(
+    private Task RenewAsync(LeaderElectionRecord ours, CancellationToken cancel) =>
+        WriteAsync(NewRecord(ours.LeaderTransitions, ours.AcquireTime), _lock.UpdateAsync, cancel);
+
+    private async Task WriteAsync(
         LeaderElectionRecord record,
         Func<LeaderElectionRecord, CancellationToken, Task> write,
         CancellationToken cancel
     )
     {
-        var before = _time.GetTimestamp();
+        var sentAt = _time.GetTimestamp();
         await write(record, cancel);
-        Volatile.Write(ref _renewedAt, before);
+        Volatile.Write(ref _renewedAt, sentAt);
         Observe(record);
-        return true;
     }
 
     private void Observe(LeaderElectionRecord record)
@@ -395,9 +461,9 @@ public sealed class LeaderElector
         _observed = record;
         _observedAt = _time.GetTimestamp();
         _transitions.Set(record.LeaderTransitions);
-        if (record.HolderIdentity == _reported)
+        if (record.HolderIdentity == _reportedLeader)
             return;
-        _reported = record.HolderIdentity;
+        _reportedLeader = record.HolderIdentity;
         if (record.HolderIdentity.Length == 0)
             return;
         if (record.HolderIdentity != _lock.Identity)
@@ -411,22 +477,25 @@ public sealed class LeaderElector
     private TimeSpan UntilExpiry(LeaderElectionRecord record)
     {
         var stated = TimeSpan.FromSeconds(record.LeaseDurationSeconds);
-        return (stated > _options.LeaseDuration ? stated : _options.LeaseDuration) - _time.GetElapsedTime(_observedAt);
+        var duration = stated > _options.LeaseDuration ? stated : _options.LeaseDuration;
+        return duration - _time.GetElapsedTime(_observedAt);
     }
 
     private LeaderElectionRecord NewRecord(int transitions, DateTimeOffset? acquired)
     {
         var now = _time.GetUtcNow();
-        return new(_lock.Identity, (int)Math.Ceiling(_options.LeaseDuration.TotalSeconds), acquired ?? now, now, transitions)
-        {
-            Endpoint = Fence.WasIgnored ? null : EarlyTakeover?.Own,
-        };
+        var seconds = (int)Math.Ceiling(_options.LeaseDuration.TotalSeconds);
+
+        // The endpoint invites an early takeover. That is only safe if every server enforces our fence.
+        var endpoint = Fence.WasIgnored ? null : EarlyTakeover?.Own;
+        return new LeaderElectionRecord(_lock.Identity, seconds, acquired ?? now, now, transitions) { Endpoint = endpoint };
     }
 
-    private async Task<bool> EndedInTimeAsync(Task work)
+    /// <summary>Waits for the cancelled work until the lease is over, or a little longer if it may be resumed.</summary>
+    private async Task<bool> EndsInTimeAsync(Task work)
     {
         var ended = Quietly(work);
-        var remaining = Remaining(_options.LeaseDuration);
+        var remaining = _options.LeaseDuration - SinceRenewal;
         // A process that was paused finds the lease over, and its work has had no moment to stop.
         if (Resumes && remaining < _options.RetryPeriod)
             remaining = _options.RetryPeriod;
@@ -438,11 +507,11 @@ public sealed class LeaderElector
     /// <summary>Empties the record, so that a candidate need not wait. Refused by the server if it is no longer ours.</summary>
     private async Task ReleaseAsync()
     {
-        if (_observed is not { } mine || mine.HolderIdentity != _lock.Identity)
+        if (_observed is null || _observed.HolderIdentity != _lock.Identity)
             return;
         var now = _time.GetUtcNow();
         using var limit = new CancellationTokenSource(_options.RenewDeadline / 4, _time);
-        var free = new LeaderElectionRecord("", 1, now, now, mine.LeaderTransitions);
+        var free = new LeaderElectionRecord("", 1, now, now, _observed.LeaderTransitions);
         try
         {
             try
@@ -452,21 +521,21 @@ public sealed class LeaderElector
             catch (HttpOperationException e) when (e.IsConflict)
             {
                 // Either our own renewal with a lost response, or another leader. Only the former may be released.
-                if ((await _lock.GetAsync(limit.Token))?.HolderIdentity != _lock.Identity)
+                var current = await _lock.GetAsync(limit.Token);
+                if (current?.HolderIdentity != _lock.Identity)
                     return;
                 await _lock.UpdateAsync(free, limit.Token);
             }
             _logger.LogInformation("Released lease {Lease}", _lock.Description);
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception e) when (e.IsApiFailure || e is OperationCanceledException)
         {
             _logger.LogWarning("Failed to release lease {Lease}, it will expire: {Message}", _lock.Description, e.ApiMessage);
         }
     }
 
-    private TimeSpan Remaining(TimeSpan limit) => limit - _time.GetElapsedTime(Volatile.Read(ref _renewedAt));
-
-    private static TimeSpan Least(TimeSpan a, TimeSpan b) => TimeSpan.FromTicks(Math.Max(0, Math.Min(a.Ticks, b.Ticks)));
+    /// <summary>Never negative.</summary>
+    private static TimeSpan Shorter(TimeSpan a, TimeSpan b) => TimeSpan.FromTicks(Math.Max(0, Math.Min(a.Ticks, b.Ticks)));
 
     /// <summary>Waits for the task and ignores its outcome.</summary>
     private static Task Quietly(Task task) =>

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Ballast.Client.Events;
 using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
@@ -91,52 +92,48 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
                 }
             }
         }
-        catch (Exception e)
-            when (e
-                    is HttpOperationException
-                        or HttpRequestException
-                        or IOException
-                        or WatchExpiredException
-                        or WatchFailedException
-                        or System.Text.Json.JsonException
-            )
+        catch (Exception e) when (e.IsApiFailure || e is JsonException or WatchExpiredException or WatchFailedException)
         {
             // No hint is available; the elector keeps polling.
         }
+
+        // Only a change may complete this task. The elector cancels it when its next poll is due.
         await Task.Delay(Timeout.Infinite, cancel);
     }
 
-    public void RecordEvent(string what) =>
-        events?.Event(
-            _last
-                ?? new V1Lease
-                {
-                    ApiVersion = "coordination.k8s.io/v1",
-                    Kind = "Lease",
-                    Metadata = new() { NamespaceProperty = ns, Name = name },
-                },
-            EventType.Normal,
-            "LeaderElection",
-            $"{identity} {what}"
-        );
+    public void RecordEvent(string what)
+    {
+        var lease = _last;
+        lease ??= new V1Lease
+        {
+            ApiVersion = "coordination.k8s.io/v1",
+            Kind = "Lease",
+            Metadata = new() { NamespaceProperty = ns, Name = name },
+        };
+        events?.Event(lease, EventType.Normal, "LeaderElection", $"{identity} {what}");
+    }
 
     private Task<T> SendAsync<T>(Func<ResourceClient<V1Lease>, CancellationToken, Task<T>> request, CancellationToken cancel)
     {
-        return Hedge?.RunAsync((isSecond, token) => isSecond ? AgainAsync(token) : request(_leases, token), cancel)
-            ?? request(_leases, cancel);
+        if (Hedge is not { } hedge)
+            return request(_leases, cancel);
+        return hedge.RunAsync((isSecond, token) => isSecond ? SendSecondAttemptAsync(request, token) : request(_leases, token), cancel);
+    }
 
-        async Task<T> AgainAsync(CancellationToken token)
+    private async Task<T> SendSecondAttemptAsync<T>(
+        Func<ResourceClient<V1Lease>, CancellationToken, Task<T>> request,
+        CancellationToken cancel
+    )
+    {
+        try
         {
-            try
-            {
-                return await request(Spare?.Resources<V1Lease>() ?? _leases, token);
-            }
-            catch (Exception e) when (e is HttpRequestException or IOException or HttpOperationException { IsConflict: false })
-            {
-                // That says nothing about the first attempt, whose end decides.
-                await Task.Delay(Timeout.Infinite, token);
-                throw;
-            }
+            return await request(Spare?.Resources<V1Lease>() ?? _leases, cancel);
+        }
+        catch (Exception e) when (e.IsApiFailure && e is not HttpOperationException { IsConflict: true })
+        {
+            // The first attempt may still succeed, so this failure must not end the request. The hedge cancels the wait when that ends.
+            await Task.Delay(Timeout.Infinite, cancel);
+            throw;
         }
     }
 
@@ -150,12 +147,14 @@ public sealed class LeaseLock(ApiClient client, string ns, string name, string i
         );
 
     /// <summary>Null unless the holder agrees to an <see cref="EarlyTakeover"/>.</summary>
-    public static IPEndPoint? EndpointOf(V1Lease lease) =>
-        lease.GetAnnotation(EarlyTakeoverAnnotation)?.Split('@') is [var holder, var address]
-        && holder == lease.Spec?.HolderIdentity
-        && IPEndPoint.TryParse(address, out var endpoint)
-            ? endpoint
-            : null;
+    public static IPEndPoint? EndpointOf(V1Lease lease)
+    {
+        if (lease.GetAnnotation(EarlyTakeoverAnnotation)?.Split('@') is not [var holder, var address])
+            return null;
+        if (holder != lease.Spec?.HolderIdentity)
+            return null; // It is left over from an earlier holder.
+        return IPEndPoint.TryParse(address, out var endpoint) ? endpoint : null;
+    }
 
     private static V1ObjectMeta MetadataOf(LeaderElectionRecord record, V1ObjectMeta metadata)
     {

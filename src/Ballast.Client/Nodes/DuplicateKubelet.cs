@@ -12,7 +12,7 @@ public static class DuplicateKubelet
     /// <summary>In its root folder, with a sentence. It starts no pod while this exists.</summary>
     public const string FileName = "clone";
 
-    /// <summary>It tells the cluster once and then stays silent, so nobody can know when the machine is gone.</summary>
+    /// <summary>It tells the cluster once and then sends nothing more, so nobody can know when the machine is gone.</summary>
     private static readonly TimeSpan ShownFor = TimeSpan.FromHours(1);
 
     public static string ValueOf(string address, DateTimeOffset now) => $"{address} {now.UtcDateTime:O}";

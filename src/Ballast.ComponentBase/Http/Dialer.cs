@@ -5,7 +5,8 @@ using Ballast.ComponentBase.Health;
 namespace Ballast.ComponentBase.Http;
 
 /// <summary>
-/// Opens TCP connections, and races the addresses of a name (RFC 8305). .NET tries them in turn, and waits two minutes for a silent one.
+/// Opens TCP connections, and races the addresses of a name (RFC 8305). .NET tries them in turn, and waits two minutes for one that does
+/// not answer.
 /// </summary>
 public sealed record Dialer
 {

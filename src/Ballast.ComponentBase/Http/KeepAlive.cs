@@ -6,7 +6,7 @@ namespace Ballast.ComponentBase.Http;
 /// How an HTTP/2 connection finds its server dead. A server that is only busy answers a ping late, but its kernel acknowledges it at once.
 /// So the kernel gets a short time, and the server a long one.
 /// </summary>
-/// <param name="PingAfter">The silence after which a ping is sent.</param>
+/// <param name="PingAfter">The idle time after which a ping is sent.</param>
 /// <param name="AcknowledgeWithin">
 /// The time for the server's kernel: <c>TCP_USER_TIMEOUT</c>, on Linux. It also ends a connection whose buffers stay full for so long.
 /// </param>

@@ -4,11 +4,7 @@ namespace Ballast.ComponentBase.Processes;
 public static class ExpendableProcess
 {
     /// <summary>Where the kernel groups processes by session, a nice value counts only within the session.</summary>
-    private const string Script = """
-        echo 1000 >/proc/self/oom_score_adj
-        { echo 10 >/proc/self/autogroup; } 2>/dev/null
-        exec nice -n 10 "$@"
-        """;
+    private static string Script => EmbeddedScript.Read(typeof(ExpendableProcess), "expendable.sh");
 
     /// <summary>
     /// With a low priority, and as the first that the kernel kills when memory is short. It gets a session of its own, so that Ctrl-C

@@ -14,10 +14,7 @@ public sealed partial record ThreadStacks(string Text, string? Problem)
     /// It stops one thread at a time with SIGSTOP, and waits for ever for one that waits for a dead disk. If it is killed then, that signal
     /// would stop the whole process later. SIGCONT takes it back.
     /// </summary>
-    private const string Script = $$"""
-        DEBUGINFOD_URLS= timeout -s KILL 20 "$0" -n 100 -p "$1" 2>&1
-        [ $? != 137 ] || { kill -CONT "$1"; echo "{{TimedOut}}"; }
-        """;
+    private static string Script => EmbeddedScript.Read(typeof(ThreadStacks), "thread-stacks.sh", new() { ["timed_out"] = TimedOut });
 
     /// <summary>A thread can have only one tracer.</summary>
     private static readonly Lock OneAtATime = new();

@@ -50,7 +50,8 @@ public sealed class AddressCandidate(
                     await elector.RunAsync(vip, candidacy, cancel);
                     return;
                 }
-                using var route = _route = OpenRoute();
+                using var route = OpenRoute();
+                _route = route;
                 if (route is not null)
                 {
                     searches = 1;
@@ -67,7 +68,10 @@ public sealed class AddressCandidate(
                 _route = null;
             }
             if (obstacle != reported)
-                log.LogWarning("Leaving {Address} to the other hosts: {Reason}", address, reported = obstacle);
+            {
+                log.LogWarning("Leaving {Address} to the other hosts: {Reason}", address, obstacle);
+                reported = obstacle;
+            }
             await Task.Delay(Search.After(searches), time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -42,7 +42,8 @@ public sealed class AddressElector(TimeProvider time, ILogger log)
             if (!_links.TryGetValue(key, out var election))
             {
                 var link = OpenLink?.Invoke(vip) ?? LinuxLink.Open(vip, Enter, time);
-                _links[key] = election = new(link, time, log, GracePeriod);
+                election = new LinkElection(link, time, log, GracePeriod);
+                _links[key] = election;
                 _ = TickAsync(key, election, link);
             }
             return election.Join(vip, candidacy, cancel);
@@ -53,10 +54,12 @@ public sealed class AddressElector(TimeProvider time, ILogger log)
     {
         using (link)
         {
-            do await Ticker
-                .NextAsync(TimeSpan.FromMilliseconds(ElectionClock.Tick), time, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            while (Tick(key, election));
+            var period = TimeSpan.FromMilliseconds(ElectionClock.Tick);
+            do
+            {
+                // It always yields, because the first call comes from under the lock.
+                await Ticker.NextAsync(period, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            } while (Tick(key, election));
         }
     }
 

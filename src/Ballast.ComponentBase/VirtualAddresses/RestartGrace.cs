@@ -5,7 +5,7 @@ namespace Ballast.ComponentBase.VirtualAddresses;
 /// as long as that kernel answers for it.
 /// </summary>
 /// <param name="IsEnding">Whether the holder is stopped because its process ends. Otherwise it hands the address on.</param>
-/// <param name="HolderMayHang">Whether a silent holder is in doubt although its kernel answers.</param>
+/// <param name="HolderMayHang">Whether a holder that sends no heartbeats may hang as a whole, although its kernel answers.</param>
 public sealed record RestartGrace(Func<bool> IsEnding, Func<bool> HolderMayHang)
 {
     /// <summary>Covers the first rounds of a kubelet's back-off. The kernel drops the address after that.</summary>
@@ -14,9 +14,17 @@ public sealed record RestartGrace(Func<bool> IsEnding, Func<bool> HolderMayHang)
     /// <summary>Enough for a restart that works.</summary>
     private static readonly TimeSpan WhileOutdated = TimeSpan.FromSeconds(10);
 
-    /// <summary>The time since the address last lost an endpoint. A holder that has been silent for longer still sends there.</summary>
+    /// <summary>The time since the address's Service last lost an endpoint; null if it never has.</summary>
     public Func<TimeSpan?> SinceEndpointLeft { get; init; } = () => null;
 
-    /// <param name="silence">Of the holder's process.</param>
-    internal bool Lasts(TimeSpan silence) => !HolderMayHang() && silence < (SinceEndpointLeft() < silence ? WhileOutdated : Period);
+    /// <param name="absence">For how long the holder's process has not been heard.</param>
+    internal bool Lasts(TimeSpan absence)
+    {
+        if (HolderMayHang())
+            return false;
+
+        // If an endpoint has left since, the holder's kernel still sends connections there.
+        var isOutdated = SinceEndpointLeft() < absence;
+        return absence < (isOutdated ? WhileOutdated : Period);
+    }
 }

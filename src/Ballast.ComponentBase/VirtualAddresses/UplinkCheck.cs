@@ -58,7 +58,8 @@ public sealed class UplinkCheck(Func<bool, Task<bool>> ping, TimeProvider time)
                 _loses = !_loses;
                 _dissent = 0;
             }
-            (_startedAt, _round) = (time.GetTimestamp(), IsOnlyLargeLostAsync());
+            _startedAt = time.GetTimestamp();
+            _round = IsOnlyLargeLostAsync();
             return _loses;
         }
     }

@@ -5,7 +5,7 @@ using Ballast.ComponentBase.VirtualAddresses.Elections;
 
 namespace Ballast.ComponentBase.VirtualAddresses;
 
-/// <summary>For how long the holder of a virtual address may be silent, as while its virtual machine is paused.</summary>
+/// <summary>For how long the holder of a virtual address may be unresponsive, as while its virtual machine is paused.</summary>
 public static class VipGracePeriod
 {
     public const string Field = "virtualAddressGracePeriod";
@@ -17,7 +17,7 @@ public static class VipGracePeriod
 
     private const string FlagName = "vip-grace-period";
 
-    public static readonly TimeSpan Default = TimeSpan.FromMilliseconds(ElectionClock.Silence);
+    public static readonly TimeSpan Default = TimeSpan.FromMilliseconds(ElectionClock.Timeout);
 
     /// <summary>Well within <see cref="RestartGrace.Period"/>.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(40);
@@ -28,7 +28,7 @@ public static class VipGracePeriod
         var flag = flags.Duration(
             FlagName,
             Default,
-            "How long the holder of a virtual address may be silent before another host takes it."
+            "How long the holder of a virtual address may be unresponsive before another host takes it."
         );
         return () => IsValid(flag.Value) ? flag.Value : throw new UsageException($"--{FlagName} {Expected}", 2);
     }

@@ -1,8 +1,8 @@
 namespace Ballast.ComponentBase.Waiting;
 
 /// <summary>
-/// How long a peer may be silent before it is given up. A peer that was given up and came back at once was only slow, so the next verdict
-/// waits twice as long. See docs/decisions/0070-slow-is-not-dead.md. Safe for concurrent use.
+/// How long a peer may be unresponsive before it is given up. A peer that was given up and came back at once was only slow, so the next
+/// verdict waits twice as long. See docs/decisions/0070-slow-is-not-dead.md. Safe for concurrent use.
 /// </summary>
 public sealed class AdaptiveTimeout(TimeSpan initial, TimeProvider time)
 {
@@ -22,8 +22,9 @@ public sealed class AdaptiveTimeout(TimeSpan initial, TimeProvider time)
     public void CameBack(long givenUpAt)
     {
         // Verdicts from before the last mistake were too short for the same reason, and count as one.
-        if (time.GetElapsedTime(givenUpAt) <= Current && !(_last?.At > givenUpAt))
-            _last = new(Math.Min(2 * Times, MostTimes), time.GetTimestamp());
+        var isCountedAlready = _last?.At > givenUpAt;
+        if (time.GetElapsedTime(givenUpAt) <= Current && !isCountedAlready)
+            _last = new Mistake(Math.Min(2 * Times, MostTimes), time.GetTimestamp());
     }
 
     private sealed record Mistake(int Times, long At);

@@ -4,11 +4,9 @@ namespace Ballast.ComponentBase.Waiting;
 /// <example>
 /// <code>
 /// var poll = new Poll(interval, timeout, time);
-/// while (await ProblemAsync(cancel) is { } problem)
-/// {
-///     if (!await poll.NextAsync(cancel))
-///         throw new ClusterException($"not ready {poll.Within}: {problem}");
-/// }
+/// var problem = await poll.UntilHealthyAsync(() => FindProblemAsync(cancel), cancel);
+/// if (problem is not null)
+///     throw new ClusterException($"not ready {poll.Within}: {problem}");
 /// </code>
 /// </example>
 public sealed class Poll(TimeSpan interval, TimeSpan timeout, TimeProvider time)
@@ -31,16 +29,25 @@ public sealed class Poll(TimeSpan interval, TimeSpan timeout, TimeProvider time)
         return true;
     }
 
-    /// <summary>False if the condition does not hold in time.</summary>
-    public async Task<bool> UntilAsync(Func<Task<bool>> condition, CancellationToken cancel)
+    /// <summary>Reads a state until it is the wanted one, or the time is over.</summary>
+    /// <returns>The state that was read last.</returns>
+    public async Task<T> ReadUntilAsync<T>(Func<Task<T>> read, Func<T, bool> isWanted, CancellationToken cancel)
     {
-        while (!await condition())
+        while (true)
         {
-            if (!await NextAsync(cancel))
-                return false;
+            var state = await read();
+            if (isWanted(state) || !await NextAsync(cancel))
+                return state;
         }
-        return true;
     }
+
+    /// <summary>Waits until a health check finds no problem.</summary>
+    /// <returns>The problem that is left when the time is over; null if there is none.</returns>
+    public Task<string?> UntilHealthyAsync(Func<Task<string?>> findProblem, CancellationToken cancel) =>
+        ReadUntilAsync(findProblem, problem => problem is null, cancel);
+
+    /// <summary>False if the condition does not hold in time.</summary>
+    public Task<bool> UntilAsync(Func<Task<bool>> condition, CancellationToken cancel) => ReadUntilAsync(condition, holds => holds, cancel);
 
     /// <inheritdoc cref="UntilAsync(Func{Task{bool}}, CancellationToken)"/>
     public Task<bool> UntilAsync(Func<bool> condition, CancellationToken cancel) => UntilAsync(() => Task.FromResult(condition()), cancel);

@@ -22,8 +22,8 @@ internal sealed class PolicyExpressions(V1ValidatingAdmissionPolicy policy, IRea
             {
                 if (Problems(validation.Expression) is { } wrong)
                     yield return new() { FieldRef = $"spec.validations[{index}].expression", Warning = wrong };
-                if (!string.IsNullOrEmpty(validation.MessageExpression) && Problems(validation.MessageExpression) is { } silent)
-                    yield return new() { FieldRef = $"spec.validations[{index}].messageExpression", Warning = silent };
+                if (!string.IsNullOrEmpty(validation.MessageExpression) && Problems(validation.MessageExpression) is { } warning)
+                    yield return new() { FieldRef = $"spec.validations[{index}].messageExpression", Warning = warning };
             }
         }
     }

@@ -4,7 +4,6 @@ using System.Text;
 using Ballast.Client;
 using Ballast.Client.Informers;
 using Ballast.ControllerManager.Certificates;
-using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -56,7 +55,7 @@ public sealed class CertificateCleaner : IController
         {
             await _client.TryDeleteAsync(null, csr.Metadata.Name, csr.Metadata.Uid, cancel);
         }
-        catch (Exception failed) when (failed is HttpOperationException or HttpRequestException)
+        catch (Exception failed) when (failed.IsApiFailure)
         {
             _logger.LogWarning(
                 "CertificateSigningRequest {Name} could not be deleted, trying again later: {Message}",

@@ -23,10 +23,15 @@ internal sealed class DisruptionBrake(ControllerManagerOptions options)
         var counted = ZoneEvictions.Counted(nodes);
         var lostByZone = counted.Where(isLost).ToLookup(ZoneEvictions.ZoneOf, node => node.Uid());
         List<string> lost = [.. lostByZone.SelectMany(zone => zone)];
+
+        // Nodes that were held stay so while they are lost.
         var byCluster = _byCluster.Intersect(lost);
         var byZone = _byZone.Intersect(lost);
-        if (lostByZone.Count > 1 && ZoneEvictions.StateOf(counted.Count - lost.Count, lost.Count, options) != ZoneState.Normal)
+
+        var isClusterDisrupted = ZoneEvictions.StateOf(counted.Count - lost.Count, lost.Count, options) != ZoneState.Normal;
+        if (lostByZone.Count > 1 && isClusterDisrupted)
             byCluster = [.. lost];
+
         foreach (var (zone, size) in lost.Count == 0 ? [] : counted.CountBy(ZoneEvictions.ZoneOf))
         {
             List<string> gone = [.. lostByZone[zone]];

@@ -22,7 +22,9 @@ internal sealed record IndirectProbe(IReadOnlyList<KubeletAddress> ControlPlanes
         var elsewhere = workers.Where(other => ZoneEvictions.ZoneOf(other) != ZoneEvictions.ZoneOf(node)).ToList();
         // Counted among all workers: a node that moves itself into a zone of its own must not become the only prober.
         var needed = Math.Clamp(workers.Count, 1, 2);
-        return new(Pick(others.Where(other => other.IsReserved)), Pick(elsewhere.Count >= needed ? elsewhere : workers), needed);
+        var askedControlPlanes = Pick(others.Where(other => other.IsReserved));
+        var askedWorkers = Pick(elsewhere.Count >= needed ? elsewhere : workers);
+        return new IndirectProbe(askedControlPlanes, askedWorkers, needed);
 
         List<KubeletAddress> Pick(IEnumerable<V1Node> nodes) =>
             [
@@ -34,7 +36,7 @@ internal sealed record IndirectProbe(IReadOnlyList<KubeletAddress> ControlPlanes
             ];
     }
 
-    /// <summary>True once enough have confirmed, if by then nobody has reached the node. The silent are not waited for.</summary>
+    /// <summary>True once enough have confirmed, if by then nobody has reached the node. It does not wait for the other answers.</summary>
     public async Task<bool> ConfirmAsync(KubeletAddress node, IKubelets kubelets, CancellationToken cancel)
     {
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -47,7 +49,9 @@ internal sealed record IndirectProbe(IReadOnlyList<KubeletAddress> ControlPlanes
                 var (prober, reaches) = await answer;
                 if (reaches is true)
                     return false;
-                if (reaches is false && Workers.Contains(prober) && ++confirmed == Needed)
+                if (reaches is false && Workers.Contains(prober))
+                    confirmed++;
+                if (confirmed == Needed)
                     return true;
             }
             return false;

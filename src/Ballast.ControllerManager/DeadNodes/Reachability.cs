@@ -14,7 +14,10 @@ internal sealed class Reachability(ControllerContext context)
 {
     public const string Annotation = "ballast.dev/reachable-at";
 
-    /// <summary>Renewals in a row while nobody reaches it. One is not enough: the node may have died right after that.</summary>
+    /// <summary>
+    /// A node that renews its Lease this often while nobody reaches it is alive, but hidden. Once is not enough: it may have died right
+    /// after that.
+    /// </summary>
     private const int Hidden = 2;
 
     /// <summary>By uid, the nodes that did not answer the last probe, and how often they have renewed their Lease meanwhile.</summary>
@@ -39,7 +42,8 @@ internal sealed class Reachability(ControllerContext context)
 
     public async Task RenewedUnreachedAsync(V1Node node, CancellationToken cancel)
     {
-        if (_unreached.AddOrUpdate(node.Uid(), 1, (_, times) => Math.Min(times + 1, Hidden)) < Hidden || !IsProven(node))
+        var renewals = _unreached.AddOrUpdate(node.Uid(), 1, (_, times) => Math.Min(times + 1, Hidden));
+        if (renewals < Hidden || !IsProven(node))
             return;
         await AnnotateAsync(node, null, cancel);
         WarnOfHidden(node);

@@ -5,7 +5,6 @@ using Ballast.Client.Informers;
 using Ballast.ComponentBase.Supervision;
 using Ballast.ControllerManager.Ownership;
 using Ballast.ControllerManager.Pods;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.Disruption;
@@ -59,7 +58,7 @@ public sealed class DisruptionController : ObjectController<V1PodDisruptionBudge
             var (expected, desired) = await CountsAsync(budget, pods, cancel);
             status = Status(budget, pods, expected, desired);
         }
-        catch (Exception problem) when (problem is NoScaleException or HttpOperationException or HttpRequestException)
+        catch (Exception problem) when (problem.IsApiFailure || problem is NoScaleException)
         {
             failure = problem is NoScaleException ? null : problem; // the API may answer next time
             Context.Events.Event(

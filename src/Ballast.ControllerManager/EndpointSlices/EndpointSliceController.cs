@@ -199,7 +199,7 @@ public sealed class EndpointSliceController : IController
         {
             // The namespace is going away, and these with it.
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException)
+        catch (Exception e) when (e.IsApiFailure)
         {
             _syncs.WithLabels("error").Inc();
             ReportFailure(service, e.ApiMessage);

@@ -7,25 +7,29 @@ using k8s.Models;
 namespace Ballast.ControllerManager.Fencing;
 
 /// <summary>A span in which neither a node's promise nor its Lease has changed.</summary>
+/// <param name="Promise">The text of the annotation.</param>
+/// <param name="LeaseVersion">The Lease's resourceVersion.</param>
 /// <param name="Since">When this process first saw both.</param>
-internal sealed record Silence((string? Promise, string Lease) State, long Since)
+internal sealed record Absence(string? Promise, string LeaseVersion, long Since)
 {
     /// <summary>Since when its peers have had the API, and the node has not.</summary>
-    public long? LeftBehind { get; set; }
+    public long? LeftBehindSince { get; set; }
 
-    /// <summary>The gate has let this fencing begin.</summary>
+    /// <summary>The remediation gate has let this fencing begin.</summary>
     public bool IsAllowed { get; set; }
 }
 
 /// <summary>A node that has made a promise, and whose Lease is late.</summary>
 /// <param name="PeersWithApi">Those that have renewed their own Lease since, and are not late themselves.</param>
-internal sealed record Suspicion(V1Node Node, FencingPromise Promise, SeenLease Lease, Silence Silence, IReadOnlyList<string> PeersWithApi);
+internal sealed record Suspicion(V1Node Node, FencingPromise Promise, SeenLease Lease, Absence Absence, IReadOnlyList<string> PeersWithApi);
 
-/// <summary>
-/// Asks the peers of a silent node for the <see cref="FenceProof"/>. A node that has lost only the API goes on getting permits from them,
-/// so they are told to stop once it is clear that they have the API and the node has not.
-/// </summary>
-internal sealed class FenceVerifier(ControllerContext context, NodeAccess access, LeaseSilences leases, OutOfService service)
+/// <summary>Asks the peers of a node whose Lease is late for the <see cref="FenceProof"/>, and taints the node once that holds.</summary>
+/// <remarks>
+/// A node that is dead or wholly cut off gets no permits, so the proof holds after <see cref="FencingTimes.Safe"/>. A node that has lost
+/// only the API goes on getting permits from its peers. That is right while the control plane is down for all. But if the peers have had
+/// the API for 10 s and the node has not, we tell them to stop granting permits, and the same deadlines run from then on.
+/// </remarks>
+internal sealed class FenceVerifier(ControllerContext context, NodeAccess access, LeaseObserver leases, OutOfService service)
 {
     private const string Reason = "it has lost the API, which its peers have";
 
@@ -38,58 +42,95 @@ internal sealed class FenceVerifier(ControllerContext context, NodeAccess access
 
     private readonly TimeProvider _time = context.Time;
     private readonly Store<V1Node> _nodes = context.Informers.For<V1Node>().Store;
-    private readonly Dictionary<string, Silence> _silences = []; // Only passes use it.
+    private readonly Dictionary<string, Absence> _absences = []; // Only passes use it.
 
     /// <summary>Call it in every pass. Null while there is nothing to ask.</summary>
     public Suspicion? Suspect(V1Node node, SeenLease? lease)
     {
-        if (lease is null || FencingPromise.Of(node) is not { } promise)
+        var promise = FencingPromise.Of(node);
+        if (lease is null || promise is null)
             return null;
-        var state = (node.GetAnnotation(FencingPromise.Annotation), lease.Version);
-        if (!_silences.TryGetValue(node.Name(), out var silence) || silence.State != state)
-            _silences[node.Name()] = silence = new(state, _time.GetTimestamp());
+        var absence = AbsenceOf(node, lease);
+
+        // The peers' Leases are observed in every pass, so that their ages are known when they are needed.
         var peers = promise.Peers.Select(peer => (peer.Node, Lease: leases.Observe(peer.Node))).ToList();
-        // Whatever the period of its Lease, a proof may be there when the deadline has passed.
-        if (Age(lease) < lease.Period + Lateness && Age(lease) < FencingTimes.Safe)
+
+        // A Lease with a long period need not be late yet when the node's deadline has passed.
+        var isLate = UnchangedFor(lease) >= lease.Period + Lateness;
+        var isPastDeadline = UnchangedFor(lease) >= FencingTimes.Safe;
+        if (!isLate && !isPastDeadline)
             return null;
-        var withApi = peers.Where(peer => peer.Lease is { } own && own.Seen > lease.Seen && Age(own) < own.Period * 1.5);
-        return new(node, promise, lease, silence, Age(lease) > lease.Period ? [.. withApi.Select(peer => peer.Node)] : []);
+
+        List<string> peersWithApi = [];
+        if (UnchangedFor(lease) > lease.Period)
+            peersWithApi.AddRange(peers.Where(peer => IsCurrent(peer.Lease, since: lease.Seen)).Select(peer => peer.Node));
+        return new Suspicion(node, promise, lease, absence, peersWithApi);
     }
 
     public void KeepOnly(IReadOnlyList<V1Node> nodes)
     {
-        foreach (var gone in _silences.Keys.Except(nodes.Select(node => node.Name())).ToList())
-            _silences.Remove(gone);
+        foreach (var gone in _absences.Keys.Except(nodes.Select(node => node.Name())).ToList())
+            _absences.Remove(gone);
     }
 
-    public async Task HearAsync(Suspicion suspicion, CancellationToken cancel)
+    /// <summary>One round of requests to the peers. The controller repeats it while the suspicion lasts.</summary>
+    public async Task InvestigateAsync(Suspicion suspicion, CancellationToken cancel)
     {
         var node = suspicion.Node;
-        var silence = suspicion.Silence;
-        var withdraw = silence.LeftBehind is { } since && _time.GetElapsedTime(since) >= CatchingUp;
-        if (withdraw && !silence.IsAllowed && !(silence.IsAllowed = await service.MayBeginAsync(node, Reason, cancel)))
-            return;
-        var proof = new FenceProof(suspicion.Promise, _time.GetElapsedTime(silence.Since), _time);
-        var answered = await AskAsync(suspicion, proof, withdraw, cancel);
+        var absence = suspicion.Absence;
+
+        // Having the peers refuse permits stops the node's pods, so the gate has to allow it first.
+        var refusePermits = absence.LeftBehindSince is { } since && _time.GetElapsedTime(since) >= CatchingUp;
+        if (refusePermits && !absence.IsAllowed)
+        {
+            absence.IsAllowed = await service.MayBeginAsync(node, Reason, cancel);
+            if (!absence.IsAllowed)
+                return;
+        }
+
+        var proof = new FenceProof(suspicion.Promise, _time.GetElapsedTime(absence.Since), _time);
+        var answered = await AskAsync(suspicion, proof, refusePermits, cancel);
         if (proof.Holds)
+        {
             await FenceAsync(suspicion, cancel);
-        else if (
-            answered.Intersect(suspicion.PeersWithApi).Count() >= suspicion.Promise.ReportsNeeded
-            && !await MayBeBusyAsync(node, cancel)
-        )
-            silence.LeftBehind ??= _time.GetTimestamp();
+            return;
+        }
+
+        var doPeersHaveApi = answered.Intersect(suspicion.PeersWithApi).Count() >= suspicion.Promise.ReportsNeeded;
+        if (doPeersHaveApi && !await MayBeBusyAsync(node, cancel))
+            absence.LeftBehindSince ??= _time.GetTimestamp();
         else
-            silence.LeftBehind = null;
+            absence.LeftBehindSince = null;
     }
 
-    private TimeSpan Age(SeenLease lease) => _time.GetElapsedTime(lease.Seen);
+    /// <summary>Any change of the promise or the Lease begins a new one.</summary>
+    private Absence AbsenceOf(V1Node node, SeenLease lease)
+    {
+        var promise = node.GetAnnotation(FencingPromise.Annotation);
+        if (_absences.TryGetValue(node.Name(), out var known) && known.Promise == promise && known.LeaseVersion == lease.Version)
+            return known;
 
-    /// <summary>A node that this host reaches has its whole grace period.</summary>
-    private async Task<bool> MayBeBusyAsync(V1Node node, CancellationToken cancel) =>
-        !node.IsBlamed && KubeletAddress.Of(node) is { } address && await access.Kubelets.ProbeAsync(address, ProbeTimeout, cancel);
+        var absence = new Absence(promise, lease.Version, _time.GetTimestamp());
+        _absences[node.Name()] = absence;
+        return absence;
+    }
+
+    private bool IsCurrent(SeenLease? lease, long since) =>
+        lease is not null && lease.Seen > since && UnchangedFor(lease) < lease.Period * 1.5;
+
+    private TimeSpan UnchangedFor(SeenLease lease) => _time.GetElapsedTime(lease.Seen);
+
+    /// <summary>A node that this host reaches may only be overloaded. It keeps its permits until it is marked Unknown.</summary>
+    private async Task<bool> MayBeBusyAsync(V1Node node, CancellationToken cancel)
+    {
+        var address = KubeletAddress.Of(node);
+        if (node.IsBlamed || address is null)
+            return false;
+        return await access.Kubelets.ProbeAsync(address, ProbeTimeout, cancel);
+    }
 
     /// <returns>The peers that have answered.</returns>
-    private async Task<List<string>> AskAsync(Suspicion suspicion, FenceProof proof, bool withdraw, CancellationToken cancel)
+    private async Task<List<string>> AskAsync(Suspicion suspicion, FenceProof proof, bool refusePermits, CancellationToken cancel)
     {
         using var round = new CancellationTokenSource(Round, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, round.Token);
@@ -97,19 +138,22 @@ internal sealed class FenceVerifier(ControllerContext context, NodeAccess access
         await Task.WhenAll(suspicion.Promise.Peers.Select(peer => AskAsync(peer.Node)));
         return answered;
 
-        // At the address that its own Node has: the promise is the suspect's word.
         async Task AskAsync(string peer)
         {
+            // The promise has the peer's address too, but the suspect has written that. The peer's own Node can be trusted.
+            var known = _nodes.Get("", peer);
+            var address = known is null ? null : KubeletAddress.Of(known);
+            if (address is null)
+                return;
             try
             {
-                if (_nodes.Get("", peer) is not { } known || KubeletAddress.Of(known) is not { } address)
-                    return;
-                if (await access.Kubelets.SinceGrantedAsync(address, suspicion.Node.Name(), withdraw, either.Token) is not { } quiet)
+                var sinceGranted = await access.Kubelets.SinceGrantedAsync(address, suspicion.Node.Name(), refusePermits, either.Token);
+                if (sinceGranted is null)
                     return;
                 lock (answered)
                 {
                     answered.Add(peer);
-                    proof.Report(peer, quiet);
+                    proof.Report(peer, sinceGranted.Value);
                 }
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -119,14 +163,15 @@ internal sealed class FenceVerifier(ControllerContext context, NodeAccess access
         }
     }
 
+    /// <summary>The proof rests on the caches, so the Lease and the promise are read from the API once more.</summary>
     private async Task FenceAsync(Suspicion suspicion, CancellationToken cancel)
     {
         if (!await leases.IsUnchangedAsync(suspicion.Node.Name(), suspicion.Lease, cancel))
             return;
         var node = await service.ReadAsync(suspicion.Node, cancel);
-        if (node.GetAnnotation(FencingPromise.Annotation) != suspicion.Silence.State.Promise || FencingMarks.FenceOf(node) is not null)
+        if (node.GetAnnotation(FencingPromise.Annotation) != suspicion.Absence.Promise || FencingMarks.FenceOf(node) is not null)
             return;
-        if (suspicion.Silence.IsAllowed || await service.MayBeginAsync(node, Reason, cancel))
+        if (suspicion.Absence.IsAllowed || await service.MayBeginAsync(node, Reason, cancel))
             await service.BeginAsync(node, FencingMarks.SelfFenced, cancel);
     }
 }

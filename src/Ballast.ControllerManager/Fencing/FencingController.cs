@@ -29,7 +29,7 @@ internal sealed class FencingController : IController
     private readonly IIndex<V1Pod> _podsByNode;
     private readonly Store<V1ConfigMap> _configuration;
     private readonly Store<V1ConfigMap> _remediations;
-    private readonly LeaseSilences _leases;
+    private readonly LeaseObserver _leases;
     private readonly NodeTasks _tasks;
     private readonly PeerChoice _peers;
     private readonly OutOfService _service;
@@ -51,12 +51,12 @@ internal sealed class FencingController : IController
         _optedIn = pods.Store.AddIndex(Concerned, pod => NeedsFencing(pod) ? [Concerned] : []);
         _configuration = context.Informers.For<V1ConfigMap>(ListScope.One("kube-system", "kubeadm-config")).Store;
         _remediations = context.Informers.For<V1ConfigMap>(RemediationLog.Scope).Store;
-        _leases = new(context, access.Manager);
-        _tasks = new(context.Time, _logger);
-        _peers = new(nodes, Random.Shared);
-        _service = new(context, access.Gate);
-        _verifier = new(context, access, _leases, _service);
-        _power = new(context, access, _leases, _service);
+        _leases = new LeaseObserver(context, access.Manager);
+        _tasks = new NodeTasks(context.Time, _logger);
+        _peers = new PeerChoice(nodes, Random.Shared);
+        _service = new OutOfService(context, access.Gate);
+        _verifier = new FenceVerifier(context, access, _leases, _service);
+        _power = new PowerSwitch(context, access, _leases, _service);
     }
 
     public async Task RunAsync(CancellationToken cancel)
@@ -96,24 +96,38 @@ internal sealed class FencingController : IController
         }
     }
 
+    /// <returns>Null if there is nothing to do for this node.</returns>
     private Func<Task>? NextStep(V1Node node, FencingSettings settings, bool isHosting, bool asksPromises, CancellationToken cancel)
     {
-        if (FencingMarks.FenceOf(node) is not null)
+        var isFenced = FencingMarks.FenceOf(node) is not null;
+        if (isFenced)
             return IsClean(node) ? () => _service.EndAsync(node, cancel) : null;
+
         var lease = _leases.Observe(node.Name());
         if (settings.UsesWatchdogs && _verifier.Suspect(node, lease) is { } suspicion)
-            return () => _verifier.HearAsync(suspicion, cancel);
+            return () => _verifier.InvestigateAsync(suspicion, cancel);
         if (settings.PowersOff && isHosting && lease is not null && _power.IsDue(node, lease))
             return () => _power.FenceAsync(node, lease, settings, cancel);
+
+        // Naming its peers is how a node is asked for a promise.
         var peers = isHosting && asksPromises ? _peers.For(node) : null;
-        return node.IsReady && peers != node.GetAnnotation(FencingMarks.PeersAnnotation) ? () => NamePeersAsync(node, peers, cancel) : null;
+        if (node.IsReady && peers != node.GetAnnotation(FencingMarks.PeersAnnotation))
+            return () => NamePeersAsync(node, peers, cancel);
+        return null;
     }
 
-    /// <summary>A kubelet that finds itself fenced withdraws its promise only when those pods and their mounts are gone.</summary>
-    private bool IsClean(V1Node node) =>
-        node.IsReady
-        && FencingPromise.Of(node) is null
-        && (FencingMarks.FenceOf(node) == FencingMarks.SelfFenced || !_podsByNode[node.Name()].Any(pod => pod.IsTerminating));
+    /// <summary>Whether a fenced node is back, and has nothing left of the pods that now run elsewhere.</summary>
+    private bool IsClean(V1Node node)
+    {
+        // A kubelet that finds itself fenced withdraws its promise only when those pods and their mounts are gone.
+        if (!node.IsReady || FencingPromise.Of(node) is not null)
+            return false;
+        if (FencingMarks.FenceOf(node) == FencingMarks.SelfFenced)
+            return true;
+
+        // A node that was powered off has made no promise.
+        return !_podsByNode[node.Name()].Any(pod => pod.IsTerminating);
+    }
 
     private async Task NamePeersAsync(V1Node node, string? peers, CancellationToken cancel)
     {

@@ -15,6 +15,8 @@ internal sealed class PeerChoice
     private readonly Store<V1Node> _nodes;
     private readonly Random _random;
     private readonly Dictionary<string, (int Topology, string Peers)> _chosen = [];
+
+    /// <summary>Counts the changes of nodes that may change a choice.</summary>
     private int _topology;
 
     public PeerChoice(Informer<V1Node> nodes, Random random)
@@ -22,9 +24,13 @@ internal sealed class PeerChoice
         _nodes = nodes.Store;
         _random = random;
         nodes.AddHandler(
-            _ => Interlocked.Increment(ref _topology),
-            (was, now) => Interlocked.Add(ref _topology, Summary(was) == Summary(now) ? 0 : 1),
-            _ => Interlocked.Increment(ref _topology)
+            added: _ => Interlocked.Increment(ref _topology),
+            updated: (was, now) =>
+            {
+                if (Summary(was) != Summary(now))
+                    Interlocked.Increment(ref _topology);
+            },
+            deleted: _ => Interlocked.Increment(ref _topology)
         );
     }
 
@@ -32,9 +38,12 @@ internal sealed class PeerChoice
     public string For(V1Node node)
     {
         var topology = Volatile.Read(ref _topology);
-        if (!_chosen.TryGetValue(node.Name(), out var chosen) || chosen.Topology != topology)
-            _chosen[node.Name()] = chosen = (topology, string.Join(',', Choose(node)));
-        return chosen.Peers;
+        if (_chosen.TryGetValue(node.Name(), out var chosen) && chosen.Topology == topology)
+            return chosen.Peers;
+
+        var peers = string.Join(',', Choose(node));
+        _chosen[node.Name()] = (topology, peers);
+        return peers;
     }
 
     public void KeepOnly(IReadOnlyList<V1Node> nodes)
@@ -51,27 +60,35 @@ internal sealed class PeerChoice
     private IEnumerable<KubeletAddress> Choose(V1Node node)
     {
         var current = FencingMarks.PeersOf(node);
-        var zone = ZoneEvictions.ZoneOf(node);
-        if (
-            current.Count(peer =>
-                _nodes.Get("", peer.Node) is { IsReady: true } other && IsWorker(other) && KubeletAddress.Of(other) == peer
-            ) == FencingMarks.MostPeers
-        )
+        if (current.Count(StillServes) == FencingMarks.MostPeers)
             return current;
-        var others = _nodes
+
+        // The current peers first, and the rest at random. Then one from each zone, a second from each zone, and so on.
+        var shuffled = Candidates(node).OrderBy(other => current.Any(peer => peer.Node == other.Name()) ? -1 : _random.Next());
+        var numberedInZone = shuffled.GroupBy(ZoneEvictions.ZoneOf).SelectMany(zone => zone.Index());
+        var chosen = numberedInZone.OrderBy(other => other.Index).Take(FencingMarks.MostPeers);
+        return chosen.Select(other => KubeletAddress.Of(other.Item)!).OrderBy(peer => peer.Node, StringComparer.Ordinal);
+    }
+
+    private bool StillServes(KubeletAddress peer)
+    {
+        var node = _nodes.Get("", peer.Node);
+        return node is not null && node.IsReady && IsWorker(node) && KubeletAddress.Of(node) == peer;
+    }
+
+    private List<V1Node> Candidates(V1Node node)
+    {
+        var candidates = _nodes
             .List()
             .Where(other => other.Name() != node.Name() && other.IsReady && KubeletAddress.Of(other) is not null)
             .ToList();
-        // Where there are only control planes, a node is away whenever all its peers are.
-        var able = IsWorker(node) || others.Exists(IsWorker) ? others.FindAll(IsWorker) : others;
-        var elsewhere = able.FindAll(other => ZoneEvictions.ZoneOf(other) != zone);
-        return (elsewhere.Count > 0 ? elsewhere : able)
-            .OrderBy(other => current.Any(peer => peer.Node == other.Name()) ? -1 : _random.Next())
-            .GroupBy(ZoneEvictions.ZoneOf)
-            .SelectMany(together => together.Index())
-            .OrderBy(other => other.Index)
-            .Take(FencingMarks.MostPeers)
-            .Select(other => KubeletAddress.Of(other.Item)!)
-            .OrderBy(peer => peer.Node, StringComparer.Ordinal);
+
+        // With control planes as peers, a node would stop its pods whenever the control plane is down. Only in a cluster that has nothing
+        // else is that no loss: the node is then down with them.
+        if (IsWorker(node) || candidates.Exists(IsWorker))
+            candidates = candidates.FindAll(IsWorker);
+
+        var inOtherZones = candidates.FindAll(other => ZoneEvictions.ZoneOf(other) != ZoneEvictions.ZoneOf(node));
+        return inOtherZones.Count > 0 ? inOtherZones : candidates;
     }
 }

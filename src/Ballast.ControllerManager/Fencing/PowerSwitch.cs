@@ -15,7 +15,7 @@ namespace Ballast.ControllerManager.Fencing;
 /// Fences a node by the administrator's command or webhook. Both get only its name: a node can choose its own addresses and labels, and
 /// must not be able to have another machine powered off.
 /// </summary>
-internal sealed class PowerSwitch(ControllerContext context, NodeAccess access, LeaseSilences leases, OutOfService service)
+internal sealed class PowerSwitch(ControllerContext context, NodeAccess access, LeaseObserver leases, OutOfService service)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(10);
@@ -26,12 +26,11 @@ internal sealed class PowerSwitch(ControllerContext context, NodeAccess access, 
 
     public async Task FenceAsync(V1Node node, SeenLease lease, FencingSettings settings, CancellationToken cancel)
     {
-        if (
-            !await leases.IsUnchangedAsync(node.Name(), lease, cancel)
-            || !await service.MayBeginAsync(node, "it is unreachable, and is powered off", cancel)
-        )
+        if (!await leases.IsUnchangedAsync(node.Name(), lease, cancel))
             return;
-        if (await FailureAsync(node.Name(), settings, cancel) is { } failure)
+        if (!await service.MayBeginAsync(node, "it is unreachable, and is powered off", cancel))
+            return;
+        if (await PowerOffAsync(node.Name(), settings, cancel) is { } failure)
         {
             context.Events.Event(node, EventType.Warning, "PowerOffFailed", $"Node {node.Name()} is not fenced: {failure}");
             await Task.Delay(AfterFailure, context.Time, cancel);
@@ -53,14 +52,17 @@ internal sealed class PowerSwitch(ControllerContext context, NodeAccess access, 
     private static bool IsBeingEvicted(V1Node node) =>
         node.IsDead || (node.IsBlamed && node.NoExecuteTaints.Any(taint => taint.Key == Taints.Unreachable));
 
-    /// <summary>Null if the machine is off.</summary>
-    private async Task<string?> FailureAsync(string node, FencingSettings settings, CancellationToken cancel)
+    /// <returns>Why it has failed; null if the machine is off.</returns>
+    private async Task<string?> PowerOffAsync(string node, FencingSettings settings, CancellationToken cancel)
     {
         try
         {
-            return settings.Command is { } command
-                ? (await new ProcessSpec(Path.Combine(access.FencingFolder, command), node) { Timeout = Timeout }.RunAsync(cancel)).Failure
-                : await CallAsync(settings.Webhook!, node, cancel);
+            if (settings.Command is null)
+                return await CallAsync(settings.Webhook!, node, cancel);
+
+            var program = new ProcessSpec(Path.Combine(access.FencingFolder, settings.Command), node) { Timeout = Timeout };
+            var result = await program.RunAsync(cancel);
+            return result.Failure;
         }
         catch (Exception e) when (e is IOException or HttpRequestException or OperationCanceledException && !cancel.IsCancellationRequested)
         {

@@ -89,7 +89,7 @@ public sealed class GarbageCollector : IController
             if (await _discovery.DiscoverAsync(cancel) is { } changed)
                 await _monitors.FollowAsync(changed, cancel);
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException)
+        catch (Exception e) when (e.IsApiFailure)
         {
             _discoveryErrors.Inc();
             _logger.LogWarning("Garbage collector could not discover resources, continuing with known ones: {Message}", e.ApiMessage);

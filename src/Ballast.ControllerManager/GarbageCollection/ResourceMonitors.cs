@@ -36,9 +36,9 @@ internal sealed class ResourceMonitors(ApiClient client, Graph graph, TimeProvid
     /// </summary>
     public async Task FollowAsync(Discovered discovered, CancellationToken cancel)
     {
-        var silent = _kinds.Values.Where(r => discovered.Failures.ContainsKey(r.Resource.GroupVersion.ToString()));
+        var unavailable = _kinds.Values.Where(r => discovered.Failures.ContainsKey(r.Resource.GroupVersion.ToString()));
         _kinds = discovered
-            .Resources.Concat(silent)
+            .Resources.Concat(unavailable)
             .GroupBy(r => new GroupKind(r.Resource.Group, r.Kind))
             .ToDictionary(g => g.Key, g => g.First());
         var wanted = discovered

@@ -275,5 +275,5 @@ public sealed class HorizontalPodAutoscalerController : ObjectController<V2Horiz
     private void Emit(V2HorizontalPodAutoscaler scaler, string type, string reason, string message) =>
         Context.Events.Event(scaler, type, reason, message);
 
-    private static bool IsAnswer(Exception e) => e is HttpOperationException or HttpRequestException or MetricException;
+    private static bool IsAnswer(Exception e) => e.IsApiFailure || e is MetricException;
 }

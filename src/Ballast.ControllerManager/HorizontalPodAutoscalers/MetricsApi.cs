@@ -4,7 +4,6 @@ using Ballast.ApiMachinery.Selectors;
 using Ballast.Client;
 using Ballast.Client.Discovery;
 using Ballast.ComponentBase.Flags;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.ControllerManager.HorizontalPodAutoscalers;
@@ -106,7 +105,7 @@ internal sealed class MetricsApi(ApiClient client, ResourceDiscovery kinds)
         {
             return await client.GetAsync<T>(path, cancel);
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException)
+        catch (Exception e) when (e.IsApiFailure)
         {
             throw new MetricException($"unable to fetch metrics from {api} metrics API: {e.ApiMessage}", e);
         }

@@ -65,7 +65,7 @@ public sealed class LegacyTokenCleaner : IController
             foreach (var secret in _secrets.List().Where(s => s.Metadata.CreationTimestamp < limit && IsLeftOver(s, DateOf(limit))))
                 await CleanAsync(secret, DateOf(limit), cancel);
         }
-        catch (Exception failed) when (failed is HttpOperationException or HttpRequestException)
+        catch (Exception failed) when (failed.IsApiFailure)
         {
             _logger.LogWarning("Failed to clean up unused service account tokens, retrying in a day: {Message}", failed.ApiMessage);
         }

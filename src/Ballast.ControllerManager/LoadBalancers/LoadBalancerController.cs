@@ -6,7 +6,6 @@ using Ballast.Client.Nodes;
 using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.ControllerManager.Nodes;
-using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -87,7 +86,7 @@ public sealed class LoadBalancerController : IController
                 if (await _statuses.WriteAsync(service, assignment, source.Origin, cancel) is { } revision && _written is not null)
                     _written = Math.Max(_written.Value, revision);
             }
-            catch (Exception e) when (e is HttpOperationException or HttpRequestException or OperationCanceledException)
+            catch (Exception e) when (e.IsApiFailure || e is OperationCanceledException)
             {
                 // One Service that cannot be written, for a webhook's sake perhaps, must not hold up the others.
                 cancel.ThrowIfCancellationRequested();

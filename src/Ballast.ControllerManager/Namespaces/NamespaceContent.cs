@@ -53,7 +53,7 @@ internal sealed class NamespaceContent(ApiClient client, ResourceDiscovery disco
         {
             // No longer served, or its verbs are not what discovery says: nothing of it can be here.
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException)
+        catch (Exception e) when (e.IsApiFailure)
         {
             lock (remains)
                 remains.DeletionFailures.Add(e.ApiMessage);

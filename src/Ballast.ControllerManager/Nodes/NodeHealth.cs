@@ -3,8 +3,8 @@ using k8s.Models;
 namespace Ballast.ControllerManager.Nodes;
 
 /// <summary>
-/// How long each node has been silent, by this process's monotonic clock: node clocks are never used. Only time during which this process
-/// was listening counts, so after a pause of the process or its host, nodes can report before they are judged.
+/// How long ago each node last sent a heartbeat, by this process's monotonic clock: node clocks are never used. Only time during which this
+/// process was listening counts, so after a pause of the process or its host, nodes can report before they are judged.
 /// </summary>
 /// <param name="grace">At most half of it is counted between two passes.</param>
 internal sealed class NodeHealth(TimeProvider time, TimeSpan grace)
@@ -19,10 +19,10 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan grace)
     private long _last = time.GetTimestamp();
 
     /// <summary>
-    /// Longer while many nodes have just returned from a silence, as after an outage of the API. The others may be waiting to connect,
+    /// Three times as long while many late nodes have just returned, as after an outage of the API. The others may be waiting to connect,
     /// and marking them would add to the load that keeps them away.
     /// </summary>
-    public TimeSpan AllowedSilence { get; private set; }
+    public TimeSpan GracePeriod { get; private set; }
 
     /// <summary>Whether so many nodes have one cause for being late.</summary>
     public static bool IsHerd(int count, int of) => count >= Math.Max(SmallestHerd, SmallestHerdShare * of);
@@ -35,7 +35,7 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan grace)
         _listened += pause < grace / 2 ? pause : grace / 2;
         _last = now;
         var returned = _seen.Values.Count(seen => _listened - seen.ReturnedAt < grace);
-        AllowedSilence = IsHerd(returned, _seen.Count) ? 3 * grace : grace;
+        GracePeriod = IsHerd(returned, _seen.Count) ? 3 * grace : grace;
     }
 
     /// <summary>Notes what the node and its lease show now.</summary>
@@ -43,11 +43,18 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan grace)
     {
         var renewed = lease?.Spec?.RenewTime;
         if (!_seen.TryGetValue(node.Metadata.Name, out var seen) || seen.Uid != node.Metadata.Uid)
-            seen = new(node.Metadata.Uid, renewed, Heartbeat(node), _listened);
+        {
+            seen = new Seen(node.Metadata.Uid, renewed, Heartbeat(node), At: _listened);
+        }
         else if (renewed != seen.Renewed || seen.Heartbeat != Heartbeat(node))
-            seen = new(seen.Uid, renewed, Heartbeat(node), _listened) { ReturnedAt = seen.IsLate ? _listened : seen.ReturnedAt };
-        else if (SilenceOf(node) > 1.2 * LeaseSilences.PeriodOf(lease?.Spec))
+        {
+            var returnedAt = seen.IsLate ? _listened : seen.ReturnedAt;
+            seen = new Seen(seen.Uid, renewed, Heartbeat(node), At: _listened) { ReturnedAt = returnedAt };
+        }
+        else if (TimeSinceHeartbeat(node) > 1.2 * LeaseObserver.PeriodOf(lease?.Spec))
+        {
             seen = seen with { IsLate = true };
+        }
         _seen[node.Metadata.Name] = seen;
     }
 
@@ -62,7 +69,8 @@ internal sealed class NodeHealth(TimeProvider time, TimeSpan grace)
     }
 
     /// <summary>How long ago the node last showed a sign of life.</summary>
-    public TimeSpan SilenceOf(V1Node node) => _seen.TryGetValue(node.Metadata.Name, out var seen) ? _listened - seen.At : TimeSpan.Zero;
+    public TimeSpan TimeSinceHeartbeat(V1Node node) =>
+        _seen.TryGetValue(node.Metadata.Name, out var seen) ? _listened - seen.At : TimeSpan.Zero;
 
     public void Forget(string node) => _seen.Remove(node);
 

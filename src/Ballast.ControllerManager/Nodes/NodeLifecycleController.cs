@@ -16,8 +16,8 @@ using Prometheus;
 namespace Ballast.ControllerManager.Nodes;
 
 /// <summary>
-/// Monitors nodes. A silent node becomes Unknown and its pods not ready. Its taints keep new pods away and evict existing ones when
-/// their tolerations expire. The pods of <see cref="UnheardNodes"/> are left alone while they serve.
+/// Monitors nodes. A node without heartbeats becomes Unknown, and its pods not ready. Its taints keep new pods away, and evict existing
+/// ones when their tolerations expire. The pods of <see cref="UnheardNodes"/> are left alone while they serve.
 /// </summary>
 public sealed class NodeLifecycleController : IController
 {
@@ -31,8 +31,13 @@ public sealed class NodeLifecycleController : IController
     private readonly NodeHealth _health;
     private readonly ZoneEvictions _zones;
     private readonly UnheardNodes? _unheard;
-    private readonly TokenBucket _marks; // what does not fit waits for the next round
-    private readonly TokenBucket _unheardMarks; // apart, or a host that is off would wait behind thousands of them
+
+    /// <summary>Limits the writes that mark nodes Unknown and pods not ready. What does not fit waits for the next round.</summary>
+    private readonly TokenBucket _marks;
+
+    /// <summary>Unheard nodes have a limit of their own, or a host that is really off would wait behind thousands of them.</summary>
+    private readonly TokenBucket _unheardMarks;
+
     private readonly TaintWriter _taints;
     private readonly ControllerLoop<string> _changed;
     private readonly HashSet<string> _known = [];
@@ -61,7 +66,7 @@ public sealed class NodeLifecycleController : IController
         _nodes.AddHandler(n => _changed.Queue.Add(n.Metadata.Name), (_, n) => _changed.Queue.Add(n.Metadata.Name));
     }
 
-    /// <summary>Node updates are handled immediately; silent nodes are detected on a timer.</summary>
+    /// <summary>Node updates are handled immediately; missing heartbeats are detected on a timer.</summary>
     public Task RunAsync(CancellationToken cancel) =>
         Supervisor.RunAsync(
             [("node taints", token => _changed.RunAsync(workers: 2, token)), ("node monitor", MonitorAllAsync)],
@@ -100,7 +105,7 @@ public sealed class NodeLifecycleController : IController
         {
             return await step(node, cancel);
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException)
+        catch (Exception e) when (e.IsApiFailure)
         {
             _logger.LogWarning(
                 "Could not update node {Node}, trying again in {Period}: {Message}",
@@ -127,13 +132,21 @@ public sealed class NodeLifecycleController : IController
     {
         using var timed = _metrics.Judgements.NewTimer();
         var hasReported = node.Condition("Ready") is not null;
-        var grace = hasReported ? _health.AllowedSilence : _context.Options.NodeStartupGracePeriod;
-        var isUnheard = _unheard?.Contains(node) == true;
-        if (_health.SilenceOf(node) <= grace || node.IsBlamed || (node.IsUnheard && isUnheard))
+        var grace = hasReported ? _health.GracePeriod : _context.Options.NodeStartupGracePeriod;
+        var isUnheard = _unheard?.IsSpared(node) == true;
+        if (_health.TimeSinceHeartbeat(node) <= grace)
             return node;
-        if (!(isUnheard ? _unheardMarks : _marks).TryTake())
+
+        var isMarkedAlready = node.IsBlamed || (node.IsUnheard && isUnheard);
+        if (isMarkedAlready)
             return node;
-        return await HasRenewedUnseenAsync(node, cancel) ? node : await MarkUnknownAsync(node, isUnheard, cancel);
+
+        var limit = isUnheard ? _unheardMarks : _marks;
+        if (!limit.TryTake())
+            return node;
+        if (await HasRenewedUnseenAsync(node, cancel))
+            return node;
+        return await MarkUnknownAsync(node, isUnheard, cancel);
     }
 
     /// <summary>A watch that has stalled must not cost a healthy node its pods, so the API has the last word.</summary>
@@ -153,7 +166,7 @@ public sealed class NodeLifecycleController : IController
     }
 
     /// <remarks>Kubelets show a sign of life at least four times in the grace period.</remarks>
-    private bool IsHeard(V1Node node) => _health.SilenceOf(node) < _context.Options.NodeMonitorGracePeriod * 0.4;
+    private bool IsHeard(V1Node node) => _health.TimeSinceHeartbeat(node) < _context.Options.NodeMonitorGracePeriod * 0.4;
 
     private async Task<V1Node> ActAsync(V1Node node, CancellationToken cancel)
     {
@@ -165,10 +178,15 @@ public sealed class NodeLifecycleController : IController
             return node;
         }
         _marked.TryRemove(node.Metadata.Name, out _);
-        // If all nodes are silent, Services are better off with pods that may be running than with none.
-        if (!node.IsReady && !node.IsUnheard && (!_zones.IsOnHold || (node.IsGivenUp && _unheard?.AreAnswering == true)))
+        if (node.IsReady)
+            return node;
+
+        // If no node is heard, Services are better off with pods that may be running than with none. The exception is a node that was
+        // found dead while the others answer.
+        var isCertainlyLost = node.IsDeadOrFenced && _unheard?.AreAnswering == true;
+        if (!node.IsUnheard && (!_zones.IsOnHold || isCertainlyLost))
             await MarkPodsNotReadyAsync(node, [], cancel);
-        else if (!node.IsReady && _unheard is not null)
+        else if (_unheard is not null)
             await MarkPodsNotReadyAsync(node, [], cancel, only: _unheard.LostPodsOf(node));
         return node;
     }
@@ -182,7 +200,7 @@ public sealed class NodeLifecycleController : IController
         if (_nodes.Store.Get("", name) is not { } node)
             return;
         await _taints.WriteAsync(node, n => Taints.WithNoSchedule(n, _context.Now), cancel);
-        if (node.IsGivenUp && !_zones.IsNoneReady)
+        if (node.IsDeadOrFenced && !_zones.IsNoneReady)
             await MarkPodsNotReadyAsync(node, [], cancel);
     }
 
@@ -268,7 +286,7 @@ public sealed class NodeLifecycleController : IController
         if (EvictionTaint(node) is null || HasEvictionTaint(node))
             return false;
         // The taint starts the clocks of all pods, so it comes no sooner than upstream's.
-        if (node.IsGivenUp && _health.SilenceOf(node) <= _context.Options.NodeMonitorGracePeriod)
+        if (node.IsDeadOrFenced && _health.TimeSinceHeartbeat(node) <= _context.Options.NodeMonitorGracePeriod)
             return false;
         return _zones.TryTake(node);
     }
@@ -277,7 +295,7 @@ public sealed class NodeLifecycleController : IController
     {
         foreach (var pod in (only ?? _podsByNode[node.Metadata.Name]).Where(p => p.IsReady && !marked.Contains(p.Metadata.Uid)))
         {
-            if (!node.IsGivenUp && !_marks.TryTake())
+            if (!node.IsDeadOrFenced && !_marks.TryTake())
                 return;
             var conditions = pod.Status.Conditions.Select(c =>
                 c.Type == "Ready" ? c with { Status = "False", LastTransitionTime = _context.Now } : c

@@ -25,7 +25,7 @@ internal sealed class NodeMetrics
         PerZone("node_collector_unhealthy_nodes_in_zone", "Number of nodes that are not ready.", zone => zone.Count(n => !n.IsReady));
         PerZone(
             "ballast_unheard_nodes",
-            "Number of silent nodes whose pods are left alone, because many are silent and their hosts answer.",
+            "Number of nodes without heartbeats whose pods are left alone, because there are many and their hosts answer.",
             zone => zone.Count(n => n.IsUnheard)
         );
         PerZone("node_collector_zone_health", "Percentage of nodes that are ready.", zone => zone.Average(n => n.IsReady ? 100 : 0));

@@ -57,7 +57,7 @@ internal sealed class NodeTasks(TimeProvider time, ILogger logger)
         }
         catch (Exception e) when (!cancel.IsCancellationRequested)
         {
-            var isExpected = e is HttpOperationException or HttpRequestException;
+            var isExpected = e.IsApiFailure;
             logger.LogWarning(isExpected ? null : e, "Could not look after node {Node}, trying again: {Message}", node, e.ApiMessage);
             await Task.Delay(AfterFailure, time, cancel);
         }

@@ -31,7 +31,8 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
 
     /// <summary>
     /// No zone has a ready, responsive node, or had none a moment ago, so no eviction may start. Nodes that were cut off together do not
-    /// return in the same second. After mere silence the wait is short, or repeated silences would keep a dead node from being drained.
+    /// return in the same second. If heartbeats were only late, the wait is short, or repeated delays would keep a dead node
+    /// from being drained.
     /// </summary>
     public bool IsOnHold =>
         time.GetElapsedTime(_disruptedAt) < options.NodeMonitorGracePeriod / 4
@@ -39,8 +40,8 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
         || IsMasterDisruption;
 
     /// <summary>
-    /// No node's conditions say Ready, so evictions already started are cancelled too. Silence alone does not do that: repeated short
-    /// silences would keep a dead node from ever being drained.
+    /// No node's conditions say Ready, so evictions already started are cancelled too. Late heartbeats alone do not do that: repeated short
+    /// delays would keep a dead node from ever being drained.
     /// </summary>
     public bool IsNoneReady { get; private set; }
 
@@ -51,7 +52,7 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
             : nodes;
 
     /// <param name="isHeard">
-    /// False for a node that has been silent for longer than usual, though not for long enough to be judged: nodes that are cut off
+    /// False for a node whose heartbeat is late, though not late enough for it to be marked Unknown: nodes that are cut off
     /// together are lost together.
     /// </param>
     public void Observe(IReadOnlyList<V1Node> nodes, Func<V1Node, bool> isHeard)
@@ -94,14 +95,22 @@ internal sealed class ZoneEvictions(ControllerManagerOptions options, TimeProvid
             _ => options.NodeEvictionRate,
         };
 
-    public static ZoneState StateOf(int ready, int notReady, ControllerManagerOptions options) =>
-        ready == 0 && notReady > 0 ? ZoneState.FullDisruption
-        : notReady > 2 && (double)notReady / (ready + notReady) >= options.UnhealthyZoneThreshold ? ZoneState.PartialDisruption
-        : ZoneState.Normal;
+    public static ZoneState StateOf(int ready, int notReady, ControllerManagerOptions options)
+    {
+        if (ready == 0 && notReady > 0)
+            return ZoneState.FullDisruption;
+        if (notReady > 2 && (double)notReady / (ready + notReady) >= options.UnhealthyZoneThreshold)
+            return ZoneState.PartialDisruption;
+        return ZoneState.Normal;
+    }
 
     /// <summary><c>REGION:ZONE</c>; empty for a node that has neither.</summary>
-    public static string ZoneOf(V1Node node) =>
-        $"{Label(node, "topology.kubernetes.io/region")}:{Label(node, "topology.kubernetes.io/zone")}" is var zone and not ":" ? zone : "";
+    public static string ZoneOf(V1Node node)
+    {
+        var region = Label(node, "topology.kubernetes.io/region");
+        var zone = Label(node, "topology.kubernetes.io/zone");
+        return region.Length == 0 && zone.Length == 0 ? "" : $"{region}:{zone}";
+    }
 
     private static string Label(V1Node node, string key) =>
         node.Metadata.Labels is { } labels && labels.TryGetValue(key, out var value) ? value : "";

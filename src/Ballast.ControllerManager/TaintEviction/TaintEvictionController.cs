@@ -68,7 +68,7 @@ public sealed class TaintEvictionController : IController
 
     private void OnNodeUpdated(V1Node old, V1Node now)
     {
-        if (!Json.Same(old.Spec?.Taints, now.Spec?.Taints) || old.IsDead != now.IsDead || old.IsGivenUp != now.IsGivenUp)
+        if (!Json.Same(old.Spec?.Taints, now.Spec?.Taints) || old.IsDead != now.IsDead || old.IsDeadOrFenced != now.IsDeadOrFenced)
             EnqueuePodsOf(now);
     }
 

@@ -117,8 +117,8 @@ internal sealed class Stage(Target target, Sandbox sandbox, Recording seen, Acti
         WaitAsync(
             "the cluster recovers",
             async token =>
-                seen.Current.FirstOrDefault(s => s.Tone >= Tone.Degraded) is { } ill
-                    ? $"{ill.Group}: {ill.Part}: {ill.State}"
+                seen.Current.FirstOrDefault(s => s.Tone >= Tone.Degraded) is { } unhealthy
+                    ? $"{unhealthy.Group}: {unhealthy.Part}: {unhealthy.State}"
                     : await target.ProblemAsync(token),
             Timeout
         );

@@ -4,7 +4,6 @@ using Ballast.Admin;
 using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
-using k8s.Autorest;
 
 namespace Ballast.Drills.Workloads;
 
@@ -15,16 +14,8 @@ internal static class Outage
     private static readonly TimeSpan LongestLook = TimeSpan.FromSeconds(15);
 
     public static bool Explains(Exception e) =>
-        e
-            is HttpOperationException
-                or HttpRequestException
-                or IOException
-                or SocketException
-                or OperationCanceledException
-                or WatchFailedException
-                or EtcdException
-                or DbException
-                or ClusterException;
+        e.IsApiFailure
+        || e is SocketException or OperationCanceledException or WatchFailedException or EtcdException or DbException or ClusterException;
 
     /// <returns>Why the work failed; null if it did not.</returns>
     public static async Task<string?> OfAsync(

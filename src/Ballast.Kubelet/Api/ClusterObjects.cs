@@ -3,7 +3,6 @@ using Ballast.Client.Informers;
 using Ballast.ComponentBase.Revocations;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Volumes;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Api;
@@ -104,7 +103,7 @@ internal sealed class ClusterObjects(ApiClient api, TimeProvider time, ILoggerFa
         {
             return await question;
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException && !cancel.IsCancellationRequested)
+        catch (Exception e) when (!cancel.IsCancellationRequested && e.IsApiFailure)
         {
             throw new RuntimeException($"{what} cannot be read: {e.ApiMessage}", e);
         }

@@ -27,8 +27,7 @@ internal sealed class RevocationFollower(ApiClient api, RevocationList revocatio
             {
                 await FollowAsync(stop);
             }
-            catch (Exception e)
-                when (e is HttpOperationException or HttpRequestException or IOException or JsonException or OperationCanceledException)
+            catch (Exception e) when (e.IsApiFailure || e is JsonException or OperationCanceledException)
             {
                 logger.LogDebug("Cannot follow the revoked certificates, will retry: {Error}", e.ApiMessage);
                 backoff = e is HttpOperationException { Code: 401 or 403 or 404 } ? WhenRefused : Retries;

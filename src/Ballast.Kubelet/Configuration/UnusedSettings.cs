@@ -127,7 +127,7 @@ internal static class UnusedSettings
             entry.Declare(settings, isHarmless: true);
     }
 
-    /// <param name="Accepted">The values that pass in silence, upstream's default first. Empty ones always do.</param>
+    /// <param name="Accepted">The values that pass without a warning, upstream's default first. Empty ones always do.</param>
     private sealed record Entry(string? Field, string? Flag, string Why, params string[] Accepted)
     {
         public void Declare(Settings settings, bool isHarmless)

@@ -94,7 +94,7 @@ public sealed class ArchiveFile : IDisposable
         Location = Path.GetTempFileName();
         _copies.Add(Location);
         await using var copy = File.OpenWrite(Location);
-        // A read from a silent pipe ignores the token.
+        // A read from an idle pipe ignores the token.
         await source.CopyToAsync(copy, cancel).WaitAsync(cancel);
     }
 }

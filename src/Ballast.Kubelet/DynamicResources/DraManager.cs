@@ -6,7 +6,6 @@ using Ballast.Kubelet.Allocations;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Serving;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Kubelet.DynamicResources;
@@ -50,7 +49,7 @@ internal sealed class DraManager : IResourceManager
             await MeasureAsync("PrepareResources", [.. PodClaims.Of(pod)], claim => PrepareAsync(pod, claim.Name, claim.IsOwned, cancel));
             return null;
         }
-        catch (Exception e) when (e is RuntimeException or HttpOperationException or HttpRequestException)
+        catch (Exception e) when (e.IsHttpFailure || e is RuntimeException)
         {
             var message = $"Failed to prepare dynamic resources: {e.ApiMessage}";
             _events.Record(pod, null, EventType.Warning, "FailedPrepareDynamicResources", message);

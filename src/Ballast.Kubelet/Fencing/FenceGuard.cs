@@ -18,7 +18,7 @@ internal sealed class FenceGuard(
 )
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan BetweenQuestions = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BetweenRequests = TimeSpan.FromSeconds(1);
 
     /// <summary>Peers are asked first, because that costs the control plane nothing.</summary>
     private static readonly TimeSpan AskPeersAfter = TimeSpan.FromSeconds(1.5);
@@ -68,16 +68,20 @@ internal sealed class FenceGuard(
     private void AskForPermit(CancellationToken cancel)
     {
         var age = fence.Read(f => f.PermitAge) ?? TimeSpan.MaxValue;
-        if (age < AskPeersAfter || (_asked is { } asked && time.GetElapsedTime(asked) < BetweenQuestions))
+        if (age < AskPeersAfter)
             return;
+        if (_asked is { } asked && time.GetElapsedTime(asked) < BetweenRequests)
+            return;
+
         _asked = time.GetTimestamp();
+        var peers = fence.Read(f => f.Promises).SelectMany(promise => promise.Peers).DistinctBy(peer => peer.Node).ToList();
         _asking.RemoveAll(round => round.IsCompleted);
-        _asking.Add(AskAsync([.. fence.Read(f => f.Promises).SelectMany(promise => promise.Peers).DistinctBy(peer => peer.Node)], cancel));
+        _asking.Add(AskAsync(peers, cancel));
         if (age >= AskApiAfter)
             hurryLease();
     }
 
-    /// <summary>Each answer counts as it arrives, so a peer that is silent holds nothing up.</summary>
+    /// <summary>Each answer counts as it arrives, so a peer that does not answer holds nothing up.</summary>
     private async Task<List<string>> AskAsync(IReadOnlyList<KubeletAddress> peers, CancellationToken cancel)
     {
         var sent = time.GetTimestamp();

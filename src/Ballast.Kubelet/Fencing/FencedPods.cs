@@ -17,24 +17,24 @@ internal sealed class FencedPods(PodWorkers workers, IRuntime runtime, Task deli
         IsDisruption: true
     );
 
-    public IReadOnlyList<string>? OptedIn =>
-        delivered.IsCompleted
-            ?
-            [
-                .. workers
-                    .Pods.Where(pod => !pod.IsStatic && !pod.IsTerminal && FencingMarks.HasOptedIn(pod))
-                    .Select(pod => pod.Uid())
-                    .Order(StringComparer.Ordinal),
-            ]
-            : null;
+    public IReadOnlyList<string>? OptedIn
+    {
+        get
+        {
+            if (!delivered.IsCompleted)
+                return null;
+            var pods = workers.Pods.Where(pod => !pod.IsStatic && !pod.IsTerminal && FencingMarks.HasOptedIn(pod));
+            return [.. pods.Select(pod => pod.Uid()).Order(StringComparer.Ordinal)];
+        }
+    }
 
-    public bool AreStopped(IReadOnlyList<string> pods) =>
-        runtime.ReadyAsync(CancellationToken.None).IsCompletedSuccessfully
-        && !WorkersOf(pods).Any()
-        && !SandboxesOf(pods).Any()
-        && pods.All(pod =>
-            environment.Folders.Volumes(pod, PodFolders.Csi).Length + environment.Folders.Volumes(pod, NfsVolumes.Kind).Length == 0
-        );
+    public bool AreStopped(IReadOnlyList<string> pods)
+    {
+        // Until the runtime has answered, its empty list of sandboxes means nothing.
+        if (!runtime.ReadyAsync(CancellationToken.None).IsCompletedSuccessfully)
+            return false;
+        return !WorkersOf(pods).Any() && !SandboxesOf(pods).Any() && !pods.Any(HasSharedVolumes);
+    }
 
     public async Task StopAsync(IReadOnlyList<string> pods, CancellationToken cancel)
     {
@@ -47,6 +47,9 @@ internal sealed class FencedPods(PodWorkers workers, IRuntime runtime, Task deli
             await Task.Delay(PollEvery, environment.Time, cancel);
         }
     }
+
+    private bool HasSharedVolumes(string pod) =>
+        environment.Folders.Volumes(pod, PodFolders.Csi).Length > 0 || environment.Folders.Volumes(pod, NfsVolumes.Kind).Length > 0;
 
     private IEnumerable<PodWorker> WorkersOf(IReadOnlyList<string> pods) => workers.Active.Where(worker => pods.Contains(worker.Pod.Uid()));
 

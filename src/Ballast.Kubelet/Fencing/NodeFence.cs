@@ -21,8 +21,12 @@ internal sealed class NodeFence
     {
         _watchdog = watchdog;
         _time = time;
-        _fence = new(time);
-        if (watchdog is null || CheckpointFile.Read<string[], FencingPromise[]>(Checkpoint, Parse, logger) is not [_, ..] kept)
+        _fence = new SelfFence(time);
+        if (watchdog is null)
+            return;
+
+        var kept = CheckpointFile.Read<string[], FencingPromise[]>(Checkpoint, Parse, logger);
+        if (kept is null || kept.Length == 0)
             return;
         _fence.Resume(kept);
         _armed.SetResult();
@@ -65,9 +69,12 @@ internal sealed class NodeFence
     }
 
     /// <exception cref="IOException">There is no watchdog.</exception>
-    public Task PrepareAsync(CancellationToken cancel) =>
-        _watchdog?.PrepareAsync(cancel)
-        ?? throw new IOException("it is in a container, or its kubelet was not set up by Ballast, so it has no watchdog");
+    public Task PrepareAsync(CancellationToken cancel)
+    {
+        if (_watchdog is null)
+            throw new IOException("it is in a container, or its kubelet was not set up by Ballast, so it has no watchdog");
+        return _watchdog.PrepareAsync(cancel);
+    }
 
     /// <summary>True if the promise may be written now.</summary>
     public bool Propose(FencingPromise promise)

@@ -33,14 +33,21 @@ internal sealed class PromiseWriter(
     {
         try
         {
-            while (
-                !await TryAsync(async () => fence.Found(await own.ReadAsync(cancel) is { } node ? FencingPromise.Of(node) : null), cancel)
-            ) { }
+            // No pod starts until we know whether an earlier kubelet has left a promise on the Node.
+            var isKnown = false;
+            while (!isKnown)
+                isKnown = await TryAsync(() => ReadEarlierPromiseAsync(cancel), cancel);
+
             while (true)
             {
                 var changed = own.Changed;
                 await TryAsync(() => SyncAsync(cancel), cancel);
-                await (IsConcerned(own.Current) ? Task.Delay(PollEvery, time, cancel) : changed.WaitAsync(cancel));
+
+                // A node that has nothing to do with fencing does not poll.
+                if (IsConcerned(own.Current))
+                    await Task.Delay(PollEvery, time, cancel);
+                else
+                    await changed.WaitAsync(cancel);
             }
         }
         finally
@@ -51,8 +58,19 @@ internal sealed class PromiseWriter(
 
     private bool IsConcerned(V1Node? node) => !IsWithdrawn(node) || node?.GetAnnotation(FencingMarks.PeersAnnotation) is not null;
 
-    private bool IsWithdrawn(V1Node? node) =>
-        (node is null || FencingPromise.Of(node) is null) && fence.Read(f => f is { Promises: [], HoldsPods: false });
+    /// <summary>Neither the Node nor this kubelet has a promise.</summary>
+    private bool IsWithdrawn(V1Node? node)
+    {
+        if (node is not null && FencingPromise.Of(node) is not null)
+            return false;
+        return fence.Read(f => f.Promises.Count == 0 && !f.HoldsPods);
+    }
+
+    private async Task ReadEarlierPromiseAsync(CancellationToken cancel)
+    {
+        var node = await own.ReadAsync(cancel);
+        fence.Found(node is null ? null : FencingPromise.Of(node));
+    }
 
     private async Task<bool> TryAsync(Func<Task> step, CancellationToken cancel)
     {
@@ -71,10 +89,18 @@ internal sealed class PromiseWriter(
 
     private async Task SyncAsync(CancellationToken cancel)
     {
-        if (fenced.OptedIn is not { } pods || fence.Read(f => f.MustStop) || own.Current is not { } cached || IsUpToDate(cached, pods))
+        var pods = fenced.OptedIn;
+        if (pods is null || fence.Read(f => f.MustStop))
             return;
-        if (await own.ReadAsync(cancel) is not { } node || IsUpToDate(node, pods))
+
+        // The cached Node is enough to see that there is nothing to do. A write needs the current one.
+        var cached = own.Current;
+        if (cached is null || IsUpToDate(cached, pods))
             return;
+        var node = await own.ReadAsync(cancel);
+        if (node is null || IsUpToDate(node, pods))
+            return;
+
         if (Wanted(node, pods) is { } wanted)
         {
             await PromiseAsync(node, wanted, cancel);
@@ -86,21 +112,29 @@ internal sealed class PromiseWriter(
         await WithdrawAsync(node, cancel);
     }
 
-    private FencingPromise? Wanted(V1Node node, IReadOnlyList<string> pods) =>
-        pods.Count > 0
-        && FencingMarks.FenceOf(node) is null
-        && FencingMarks.PeersOf(node) is [_, ..] peers
-        && !(_unableSince is { } since && time.GetElapsedTime(since) < WhileUnable)
-            ? new($"{Guid.NewGuid()}", peers, pods)
-            : null;
+    /// <returns>Null if the node is to promise nothing.</returns>
+    private FencingPromise? Wanted(V1Node node, IReadOnlyList<string> pods)
+    {
+        if (pods.Count == 0 || FencingMarks.FenceOf(node) is not null)
+            return null;
+        if (_unableSince is { } since && time.GetElapsedTime(since) < WhileUnable)
+            return null;
+        var peers = FencingMarks.PeersOf(node);
+        return peers.Count > 0 ? new FencingPromise($"{Guid.NewGuid()}", peers, pods) : null;
+    }
 
-    private bool IsUpToDate(V1Node node, IReadOnlyList<string> pods) =>
-        Wanted(node, pods) is not { } wanted
-            ? IsWithdrawn(node)
-            : fence.Read(f => f is { Promises: [var only], HoldsPods: false } ? only : null) is { } kept
-                && kept.Id == FencingPromise.Of(node)?.Id
-                && kept.Peers.SequenceEqual(wanted.Peers)
-                && kept.Pods.SequenceEqual(wanted.Pods);
+    private bool IsUpToDate(V1Node node, IReadOnlyList<string> pods)
+    {
+        var wanted = Wanted(node, pods);
+        if (wanted is null)
+            return IsWithdrawn(node);
+
+        // Several promises mean that a write has not been confirmed. Held pods wait for a new promise, even one with the same content.
+        var kept = fence.Read(f => f.Promises.Count == 1 && !f.HoldsPods ? f.Promises[0] : null);
+        if (kept is null || kept.Id != FencingPromise.Of(node)?.Id)
+            return false;
+        return kept.Peers.SequenceEqual(wanted.Peers) && kept.Pods.SequenceEqual(wanted.Pods);
+    }
 
     private async Task PromiseAsync(V1Node node, FencingPromise promise, CancellationToken cancel)
     {
@@ -138,9 +172,11 @@ internal sealed class PromiseWriter(
         {
             return e.Message;
         }
-        return fence.Read(f => f.Promises).Any(kept => kept.Peers.SequenceEqual(promise.Peers)) || await guard.AskAsync(promise, cancel)
-            ? null
-            : $"too few of its peers answer: {string.Join(", ", promise.Peers)}";
+
+        var hasSamePeers = fence.Read(f => f.Promises).Any(kept => kept.Peers.SequenceEqual(promise.Peers));
+        if (hasSamePeers || await guard.AskAsync(promise, cancel))
+            return null;
+        return $"too few of its peers answer: {string.Join(", ", promise.Peers)}";
     }
 
     private async Task WithdrawAsync(V1Node node, CancellationToken cancel)

@@ -4,7 +4,6 @@ using Ballast.Client.Nodes;
 using Ballast.ComponentBase.Linux;
 using Ballast.Kubelet.Configuration;
 using Ballast.Kubelet.Runtimes;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Nodes;
@@ -34,7 +33,7 @@ internal sealed class CloneVerdict(KubeletOptions options, TimeProvider time, IL
         {
             await api.Resources<V1Node>().MergePatchAsync(null, options.NodeName, patch, deadline.Token);
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception e) when (e.IsApiFailure || e is OperationCanceledException)
         {
             logger.LogWarning("Failed to tell the cluster of this clone: {Error}", e.ApiMessage);
         }

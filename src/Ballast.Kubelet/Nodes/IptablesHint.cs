@@ -9,15 +9,7 @@ namespace Ballast.Kubelet.Nodes;
 internal sealed class IptablesHint(TimeProvider time, ILogger logger)
 {
     /// <summary>The host's own iptables knows its kind. Without one, all rules are those of nftables. IPv6 may be off.</summary>
-    private const string Script = """
-        ensure() {
-            if command -v $1 >/dev/null
-            then $1 -w 5 -t mangle -S $0 >/dev/null 2>&1 || $1 -w 5 -t mangle -N $0
-            else nft list chain $2 mangle $0 >/dev/null 2>&1 || nft "add table $2 mangle; add chain $2 mangle $0"
-            fi
-        }
-        ensure iptables ip && { [ ! -e /proc/net/if_inet6 ] || ensure ip6tables ip6; }
-        """;
+    private static string Script => EmbeddedScript.Read(typeof(IptablesHint), "iptables-hint.sh");
 
     private const string Chain = "KUBE-IPTABLES-HINT";
 

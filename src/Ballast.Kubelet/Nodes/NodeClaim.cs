@@ -58,7 +58,7 @@ internal sealed class NodeClaim(string node, string address, string bootId, Time
             _settled.TrySetResult();
             return true;
         }
-        return HasStayedSilent(holder, lease!.Spec?.RenewTime);
+        return HasNotRenewed(holder, lease!.Spec?.RenewTime);
     }
 
     public void NoteRenewal()
@@ -80,7 +80,7 @@ internal sealed class NodeClaim(string node, string address, string bootId, Time
     private bool IsThisMachine(string holder) =>
         holder.Split(' ').Intersect(Signature.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Any();
 
-    private bool HasStayedSilent(string holder, DateTime? renewTime)
+    private bool HasNotRenewed(string holder, DateTime? renewTime)
     {
         var now = time.GetTimestamp();
         if (_observation is { } earlier && earlier.Holder == holder && earlier.RenewTime != renewTime)

@@ -48,7 +48,7 @@ internal sealed class ContainerLogs(PodStatuses statuses, RuntimeSet runtimes, T
         {
             if (options.Follow)
             {
-                // The container may stay silent, and the client waits for the headers.
+                // The container may write nothing, and the client waits for the headers.
                 HttpUpgrade.AllowSlowReader(http);
                 await http.Response.Body.FlushAsync(http.RequestAborted);
             }

@@ -7,7 +7,6 @@ using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Serving;
 using Ballast.Kubelet.Stats;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Kubelet.Volumes;
@@ -257,8 +256,7 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
             }
         ) + environment.Objects.OwnRevocations;
 
-    private static bool IsFailure(Exception e) =>
-        e is RuntimeException or IOException or UnauthorizedAccessException or HttpOperationException or HttpRequestException;
+    private static bool IsFailure(Exception e) => e.IsHttpFailure || e is RuntimeException or IOException or UnauthorizedAccessException;
 
     private async Task PrepareAllAsync(V1Pod pod, List<V1Volume> volumes, CancellationToken cancel)
     {

@@ -112,9 +112,9 @@ internal sealed class LabSurveyor(
             var bgp = await BgpFacts.OfAsync(stored.BgpChangeTo(Wanted, surveyed.Zone), paths, hasOldPassword: false, cancel);
             return surveyed with { Facts = surveyed.Facts with { Endpoint = new(stored.IsStale, Clients: []), Bgp = bgp } };
         }
-        catch (Exception silent) when (silent is ClusterException or TimeoutException)
+        catch (Exception unavailable) when (unavailable is ClusterException or TimeoutException)
         {
-            steps.Warn($"{host.Name} does not reach the API, so its endpoint and BGP stay as they are: {silent.Message}");
+            steps.Warn($"{host.Name} does not reach the API, so its endpoint and BGP stay as they are: {unavailable.Message}");
             return surveyed;
         }
     }

@@ -3,7 +3,6 @@ using Ballast.Admin.Phases;
 using Ballast.Admin.Phases.Preflight;
 using Ballast.Admin.Setup;
 using Ballast.Client;
-using k8s.Autorest;
 
 namespace Ballast.Laboratory.Clusters;
 
@@ -112,7 +111,7 @@ internal sealed class ClusterPhases : IDisposable
                 await HostProxy.AllowNodesAsync(context.Admin, cancel);
             return true;
         }
-        catch (Exception tooEarly) when (tooEarly is HttpOperationException or HttpRequestException)
+        catch (Exception tooEarly) when (tooEarly.IsHttpFailure)
         {
             // The add-on phase does the same in its turn, and reports what fails.
             return false;

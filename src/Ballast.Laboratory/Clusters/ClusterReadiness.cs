@@ -5,7 +5,6 @@ using Ballast.Admin.Setup;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Laboratory.Clusters;
@@ -54,17 +53,17 @@ internal sealed class ClusterReadiness : IDisposable
     public async Task<string> ApiServersAsync(ClusterPhases hosts, CancellationToken cancel)
     {
         _hosts = hosts;
-        await Task.WhenAll(hosts.ReadyAsync(cancel), PollAsync(SilentFrontsAsync, cancel));
+        await Task.WhenAll(hosts.ReadyAsync(cancel), PollAsync(UnavailableFrontsAsync, cancel));
         return $"{Spec.ApiServers.Count} behind {Spec.Endpoint}";
 
-        async Task<string> SilentFrontsAsync()
+        async Task<string> UnavailableFrontsAsync()
         {
             if (Spec.Front is not null && !await EndpointAnswersAsync(cancel))
                 return $"the endpoint {Spec.Endpoint}";
             var answers = await Task.WhenAll(
                 Spec.Fronts.Select(async front => await Readyz.AnswersAsync(_fronts, front.Address, cancel) ? "" : front.Name)
             );
-            return string.Join(", ", answers.Where(silent => silent.Length > 0));
+            return string.Join(", ", answers.Where(unavailable => unavailable.Length > 0));
         }
     }
 
@@ -120,16 +119,12 @@ internal sealed class ClusterReadiness : IDisposable
         var components = new ComponentReadiness(_directory.Flags, _time);
         return (await Task.WhenAll(Spec.Hosts.Except(Spec.Fronts).Select(OfHostAsync))).SelectMany(problems => problems);
 
-        async Task<List<HostProblem>> OfHostAsync(ClusterHost host)
-        {
-            var poll = new Poll(PollEvery, UntilComponentsAnswer, _time);
-            while (true)
-            {
-                List<HostProblem> problems = [.. await components.OfHostAsync(host.Name, _directory.Paths(host), cancel)];
-                if (problems is [] || deadline.IsCancellationRequested || !await poll.NextAsync(cancel))
-                    return problems;
-            }
-        }
+        Task<List<HostProblem>> OfHostAsync(ClusterHost host) =>
+            new Poll(PollEvery, UntilComponentsAnswer, _time).ReadUntilAsync<List<HostProblem>>(
+                async () => [.. await components.OfHostAsync(host.Name, _directory.Paths(host), cancel)],
+                problems => problems.Count == 0 || deadline.IsCancellationRequested,
+                cancel
+            );
     }
 
     public void Dispose()
@@ -148,7 +143,7 @@ internal sealed class ClusterReadiness : IDisposable
             {
                 _missing = await missing();
             }
-            catch (Exception failure) when (failure is HttpRequestException or HttpOperationException or IOException)
+            catch (Exception failure) when (failure.IsApiFailure)
             {
                 _missing = $"the API does not answer ({failure.Message})";
             }

@@ -70,7 +70,7 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
             Damage = damage,
             Observed =
             [
-                .. await endpoint is { } silent ? new Problem[] { new(HealthChecks.Endpoint, silent) } : [],
+                .. await endpoint is { } unavailable ? new Problem[] { new(HealthChecks.Endpoint, unavailable) } : [],
                 .. ready is null ? [] : NodeProblems.OfUnheard(ready.Values),
                 .. states.Select(state => new Problem(HealthChecks.Nodes, state)),
                 .. ready is null ? [] : PodNetwork.Problems(ready.Values),
@@ -218,8 +218,8 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
             _spec.EtcdHosts.Select(host =>
             {
                 var url = new Uri($"https://{host.Address.WithPort(2379)}");
-                return WhyEtcdIsSilent(hosts.First(h => h.Name == host.Name)) is { } why
-                    ? Task.FromResult(EtcdMemberStatus.Silent(host.Name, url, why))
+                return WhyEtcdIsUnavailable(hosts.First(h => h.Name == host.Name)) is { } why
+                    ? Task.FromResult(EtcdMemberStatus.Unavailable(host.Name, url, why))
                     : EtcdMemberStatus.AskAsync(client, host.Name, url, time, cancel);
             })
         );
@@ -229,7 +229,7 @@ internal sealed class LabStatusSource(ClusterDirectory directory, TimeProvider t
         EtcdClient Connect(IReadOnlyList<Uri> urls) => ClusterEtcd.Connect(urls, paths, time, Probe.ClientTimeout);
     }
 
-    internal static string? WhyEtcdIsSilent(HostStatus host) =>
+    internal static string? WhyEtcdIsUnavailable(HostStatus host) =>
         host.State is "stopped" or HostStatus.CutOff ? $"its host is {host.State}"
         : host.Components.Any(c => c is { Name: "etcd", State: "paused" }) ? "it is paused"
         : null;

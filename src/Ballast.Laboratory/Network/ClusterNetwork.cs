@@ -75,39 +75,21 @@ internal sealed class ClusterNetwork(ClusterSpec spec)
     /// <exception cref="ClusterException">The machine does not allow it.</exception>
     public void PlugIn(IReadOnlyList<(ClusterHost Host, HostPaths Paths)> hosts)
     {
-        Must(
-            $$"""
-            if [ ! -e {{Names}}/{{Switch}} ] || [ -z "$(ip -o link show up dev {{Switch}} 2>/dev/null)" ]; then
-              {{Removal(spec.Subnet)}}
-              ip netns add {{Switch}}
-              ip link add {{Switch}} type veth peer name machine netns {{Switch}}
-              ip -n {{Switch}} -batch - <<END
-            link add switch type bridge mcast_snooping 0
-            link set switch up
-            link set machine master switch up
-            END
-              # What is sent to hosts that are no more must not look for them elsewhere.
-              ip -batch - <<END
-            route replace unreachable {{HostRange.Of(spec.Network)}}
-            address add {{spec.MachineAddress}}/24 dev {{Switch}}
-            link set {{Switch}} up
-            END
-            fi
-            ports=$(ip -n {{Switch}} -o link show)
-            plug_in() { # HOST SETUP-COMMAND: its port is the last thing that is made
-              if [ ! -e {{Names}}/{{Switch}}-$1 ] || ! echo "$ports" | grep -q " $1@.* master switch "; then
-                [ ! -e {{Names}}/{{Switch}}-$1 ] || ip netns del {{Switch}}-$1
-                ! echo "$ports" | grep -q " $1@" || ip -n {{Switch}} link del dev $1 || :
-                ip netns add {{Switch}}-$1
-                ip -n {{Switch}} link add name $1 type veth peer name eth0 netns {{Switch}}-$1
-                nsenter --net={{Names}}/{{Switch}}-$1 sh -ec "$2"
-              fi
-              ip -n {{Switch}} link set dev $1 master switch up
-            }
-            {{(spec.HasRoutedZones ? $"plug_in {RoutedZones.RouterName} '{new HostInterfaces(spec).OfRouter()}'" : "")}}
-            {{string.Join('\n', hosts.Select(h => $"plug_in {h.Host.Name} '{new HostInterfaces(spec).Of(h.Host)}'"))}}
-            """
-        );
+        var values = new Dictionary<string, string>
+        {
+            ["namespaces"] = Names,
+            ["switch"] = Switch,
+            ["removal"] = Removal(spec.Subnet),
+            ["hosts"] = $"{HostRange.Of(spec.Network)}",
+            ["machine"] = $"{spec.MachineAddress}",
+        };
+        var interfaces = new HostInterfaces(spec);
+        List<string> script = [EmbeddedScript.Read(typeof(ClusterNetwork), "create-switch.sh", values)];
+        if (spec.HasRoutedZones)
+            script.Add($"plug_in {RoutedZones.RouterName} '{interfaces.OfRouter()}'");
+        script.AddRange(hosts.Select(plugged => $"plug_in {plugged.Host.Name} '{interfaces.Of(plugged.Host)}'"));
+        Must(string.Join('\n', script));
+
         foreach (var (host, paths) in hosts)
         {
             AtomicFile.Folder(Path.GetDirectoryName(paths.NetworkNamespace)!);

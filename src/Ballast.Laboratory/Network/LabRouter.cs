@@ -10,7 +10,9 @@ using Ballast.Laboratory.Clusters;
 
 namespace Ballast.Laboratory.Network;
 
-/// <summary>The router of <see cref="RoutedZones"/> as the hosts' BGP peer: another BIRD, which stands in for all peers of a file.</summary>
+/// <summary>
+/// The router of <see cref="RoutedZones"/> as the hosts' BGP peer: another BIRD, which stands in for all peers of a file.
+/// </summary>
 internal sealed class LabRouter(ClusterSpec spec, ClusterDirectory directory)
 {
     private readonly ClusterHost _host = RoutedZones.RouterIn(spec, 1);

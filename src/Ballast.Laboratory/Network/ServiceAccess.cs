@@ -6,7 +6,7 @@ namespace Ballast.Laboratory.Network;
 
 /// <summary>
 /// Lets this machine reach a cluster's Services. Their range is routed to one gateway address that every worker has. The machine uses
-/// whichever worker answers its ARP request first, and asks again when that one falls silent. No process is involved.
+/// whichever worker answers its ARP request first, and asks again when that one stops answering. No process is involved.
 /// </summary>
 /// <remarks>
 /// A multipath route would need a sysctl of the whole machine, and a kube-proxy on the machine would change its firewall. The machine's DNS

@@ -7,7 +7,6 @@ using Ballast.Client;
 using Ballast.ComponentBase.Supervision;
 using Ballast.Etcd;
 using Ballast.Laboratory.Rehearsals.Checks;
-using k8s.Autorest;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.Laboratory.Rehearsals;
@@ -41,13 +40,7 @@ public sealed class IsolatedRehearsal(RehearsalFolder folder, string program, IS
         }
         catch (Exception failed)
             when (!cancel.IsCancellationRequested
-                && failed
-                    is HttpOperationException
-                        or HttpRequestException
-                        or EtcdException
-                        or IOException
-                        or JsonException
-                        or OperationCanceledException
+                && (failed.IsApiFailure || failed is EtcdException or JsonException or OperationCanceledException)
             )
         {
             folder.Write(new RehearsalFailure($"the copy does not work: {failed.ApiMessage}", null, 1));

@@ -16,20 +16,10 @@ namespace Ballast.Laboratory.Rehearsals;
 internal sealed class Isolation
 {
     /// <summary>The working folder may itself be below /run. The shell stays, as the first process, to reap orphans.</summary>
-    private const string Inside = """
-        folder=$PWD
-        ip link set lo up && mount -t tmpfs -o mode=755 run /run && mkdir -p "$folder" && mount -c --bind . "$folder" || exit 125
-        "$@"
-        exit $?
-        """;
+    private static string Inside => EmbeddedScript.Read(typeof(Isolation), "inside-isolation.sh");
 
     /// <summary>If the command was killed, nobody else removes the folder.</summary>
-    private const string Outside = """
-        "$@"
-        code=$?
-        kill -0 "$PPID" 2>/dev/null || rm -rf "$PWD"
-        exit $code
-        """;
+    private static string Outside => EmbeddedScript.Read(typeof(Isolation), "outside-isolation.sh");
 
     private static readonly string[] Programs = ["unshare", "setsid", "mount", "ip"];
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);

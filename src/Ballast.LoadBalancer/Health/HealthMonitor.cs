@@ -38,7 +38,8 @@ internal sealed class HealthMonitor(
         pool.Added += Wake;
         while (!cancel.IsCancellationRequested)
         {
-            timer.Change(Pass() + TimerResolution, Timeout.InfiniteTimeSpan);
+            var untilNextPass = JudgeAll();
+            timer.Change(untilNextPass + TimerResolution, Timeout.InfiniteTimeSpan);
             await _news.Reader.ReadAsync(CancellationToken.None);
         }
         pool.Added -= Wake;
@@ -66,40 +67,59 @@ internal sealed class HealthMonitor(
             _ = CheckIfUnansweredAsync(backend);
     }
 
-    /// <returns>How long the next can wait, unless there is news.</returns>
-    private TimeSpan Pass()
+    /// <returns>How long the next pass can wait, unless there is news.</returns>
+    private TimeSpan JudgeAll()
     {
         var observers = ObserveOnly(pool.Backends);
         var snapshot = observers.ConvertAll(observer => observer.Observe());
-        var defersChecks = Clients.GoFirst(HealthPolicy.AreAllRestarting(snapshot));
+        var defersChecks = Clients.ShouldDeferChecks(HealthPolicy.AreAllRestarting(snapshot));
+
         var wait = options.Interval;
         var hasChanged = false;
         foreach (var (observer, seen) in observers.Zip(snapshot))
         {
-            var verdict = new HealthPolicy(snapshot, options, _executor.Patience, _executor.ExpectsPauses)
+            // A policy for each server, because the ejection of one changes the timeouts for the next.
+            var policy = new HealthPolicy(snapshot, options, _executor.OutlierTimeout, _executor.ExpectsPauses)
             {
                 DefersChecks = defersChecks,
                 AreClientsMoving = _executor.AreClientsMoving,
-            }.Judge(seen);
+            };
+            var verdict = policy.Judge(seen);
             hasChanged |= _executor.Execute(verdict, observer, seen);
-            // While an answer or a heartbeat is late, time alone can change a verdict.
-            var isLate = verdict.CheckIn is not { Ticks: > 0 } || seen.StalledFor + seen.SilentFor > TimeSpan.Zero || seen.IsOverloaded;
-            if (isLate && seen.MayHaveClients && HealthPolicy.Pace < wait)
-                wait = HealthPolicy.Pace;
-            if (verdict.CheckIn is { Ticks: > 0 } due && due < wait)
-                wait = due;
+
+            var needed = UntilNextVerdict(verdict, seen);
+            if (needed < wait)
+                wait = needed;
         }
         if (hasChanged)
             Changed?.Invoke();
         return wait;
     }
 
+    private TimeSpan UntilNextVerdict(Verdict verdict, Observation seen)
+    {
+        var awaitsAnswer = verdict.CheckIn is null || verdict.CheckIn <= TimeSpan.Zero;
+        var untilCheck = awaitsAnswer ? options.Interval : verdict.CheckIn!.Value;
+
+        // While an answer or a heartbeat is outstanding, time alone can change the verdict.
+        var isInTrouble = seen.StalledFor > TimeSpan.Zero || seen.UnresponsiveFor > TimeSpan.Zero || seen.IsOverloaded;
+        if (seen.MayHaveClients && (awaitsAnswer || isInTrouble) && HealthPolicy.ComparisonInterval < untilCheck)
+            return HealthPolicy.ComparisonInterval;
+        return untilCheck;
+    }
+
+    /// <summary>Gives each of these servers an observer, and ends all other observers.</summary>
     private List<ServerObserver> ObserveOnly(IReadOnlyList<Backend> backends)
     {
-        foreach (var forgotten in _observers.Where(known => !backends.Contains(known.Key) && _observers.TryRemove(known)))
-            forgotten.Value.Dispose();
-        return [.. backends.Select(backend => _observers.GetOrAdd(backend, added => new(added, probe, options, Wake, time, log)))];
+        foreach (var known in _observers)
+        {
+            if (!backends.Contains(known.Key) && _observers.TryRemove(known))
+                known.Value.Dispose();
+        }
+        return [.. backends.Select(backend => _observers.GetOrAdd(backend, NewObserver))];
     }
+
+    private ServerObserver NewObserver(Backend backend) => new(backend, probe, options, Wake, time, log);
 
     private void Wake() => _news.Writer.TryWrite(true);
 

@@ -10,7 +10,8 @@ internal sealed record HealthMonitorOptions(TimeSpan Interval, TimeSpan DrainTim
     public TimeSpan Timeout => Interval * 0.8;
 
     /// <summary>
-    /// On a slow network, a server beside this balancer and etcd's leader needs one round trip, and the others need three.
+    /// A slower check counts as late. It is not shorter, because on a slow network a server beside this balancer and etcd's leader needs
+    /// one round trip, and the others need three.
     /// </summary>
     public TimeSpan InTime => Timeout / 4 > SlowAnswer ? Timeout / 4 : SlowAnswer;
 }

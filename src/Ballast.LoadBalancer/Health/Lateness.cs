@@ -1,8 +1,8 @@
 namespace Ballast.LoadBalancer.Health;
 
 /// <summary>
-/// Whether a server's checks and heartbeats are late again and again. One stall, such as an election of etcd, makes one of each late,
-/// which is not enough. Two that are in time end it.
+/// Whether a server's checks and heartbeats are late again and again. Each late one adds 2 to a score of at most 6, and each that is in
+/// time takes 1 away. One stall, such as an election of etcd, makes a check and a heartbeat late: that is 4, and not chronic yet.
 /// </summary>
 internal sealed class Lateness
 {

@@ -69,7 +69,10 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
         return await FailureInAsync(response, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Then its CA or its clock is wrong, and it refuses our clients too. Otherwise our credentials are at fault.</summary>
+    /// <summary>
+    /// Whether other servers accept the credentials that this one refuses. Then its CA or its clock is wrong, and it refuses our clients
+    /// too. Otherwise our credentials are at fault.
+    /// </summary>
     private bool IsAloneInRefusing(BackendAddress address)
     {
         _accepted.TryRemove(address, out _);
@@ -80,9 +83,9 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
     private async Task<string?> ProbeAnonymouslyAsync(BackendAddress address, CancellationToken cancel)
     {
         using var response = await _anonymous.GetAsync(new Uri($"https://{address}/readyz"), cancel).ConfigureAwait(false);
-        return response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
-            ? null
-            : await FailureInAsync(response, cancel).ConfigureAwait(false);
+        if (response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
+            return null;
+        return await FailureInAsync(response, cancel).ConfigureAwait(false);
     }
 
     private static async ValueTask<string?> FailureInAsync(HttpResponseMessage response, CancellationToken cancel)
@@ -90,9 +93,11 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
         if (response.StatusCode == HttpStatusCode.OK)
             return null;
         var checks = await response.Content.ReadAsByteArrayAsync(cancel).ConfigureAwait(false);
-        return checks.AsSpan().IndexOf("[-]shutdown failed"u8) >= 0 ? IHealthProbe.ShuttingDown
-            : checks.AsSpan().IndexOf("[-]etcd"u8) >= 0 ? IHealthProbe.WithoutEtcd
-            : $"/readyz answers {(int)response.StatusCode}";
+        if (checks.AsSpan().IndexOf("[-]shutdown failed"u8) >= 0)
+            return IHealthProbe.ShuttingDown;
+        if (checks.AsSpan().IndexOf("[-]etcd"u8) >= 0)
+            return IHealthProbe.WithoutEtcd;
+        return $"/readyz answers {(int)response.StatusCode}";
     }
 
     /// <remarks>It ends with its connection's lifetime, so that the next handshake is made in calm, and not by an urgent check.</remarks>
@@ -107,11 +112,14 @@ internal sealed class ReadyzProbe : IHealthProbe, IDisposable
         if (response.EnsureSuccessStatusCode().Content.Headers.ContentType?.MediaType != HeartbeatApi.MediaType)
             return;
         await using var body = await response.Content.ReadAsStreamAsync(both.Token).ConfigureAwait(false);
-        // Heartbeats that have piled up count as one.
-        for (var buffer = new byte[256]; await body.ReadAsync(buffer, both.Token).ConfigureAwait(false) is > 0 and var read; )
+        var buffer = new byte[256];
+        while (true)
         {
+            var read = await body.ReadAsync(buffer, both.Token).ConfigureAwait(false);
+            if (read == 0)
+                return;
             _accepted[address] = _time.GetTimestamp();
-            heartbeat(buffer[read - 1]);
+            heartbeat(buffer[read - 1]); // Heartbeats that have piled up count as one.
         }
     }
 

@@ -1,8 +1,9 @@
 namespace Ballast.LoadBalancer.Health;
 
 /// <summary>
-/// When all servers restart, a check has no choice to make, and its handshake would queue with those of every node's clients. So it waits
-/// for this node's, and then some times as long as they took. Safe for concurrent use.
+/// Holds this node's health checks back while all servers restart. There is then no server to choose, and the checks' TLS handshakes would
+/// only queue up with those of every node's clients. So the checks wait until this node's clients have finished their handshakes, and then
+/// 8 to 16 times as long as those took. Safe for concurrent use.
 /// </summary>
 internal sealed class ReconnectingClients(TimeProvider time)
 {
@@ -38,7 +39,7 @@ internal sealed class ReconnectingClients(TimeProvider time)
     private TimeSpan Now => time.GetElapsedTime(_createdAt);
 
     /// <summary>Whether checks are to wait. It forgets everything while there is no such restart.</summary>
-    public bool GoFirst(bool areAllRestarting)
+    public bool ShouldDeferChecks(bool areAllRestarting)
     {
         lock (_gate)
         {
@@ -48,7 +49,9 @@ internal sealed class ReconnectingClients(TimeProvider time)
                 _firstAccepted = null;
                 _until = default;
             }
-            return areAllRestarting && (_handshakes > 0 || Now < _until) && !(Now - _firstAccepted > LongestWait);
+            var areClientsBusy = _handshakes > 0 || Now < _until;
+            var hasWaitedTooLong = Now - _firstAccepted > LongestWait;
+            return areAllRestarting && areClientsBusy && !hasWaitedTooLong;
         }
     }
 
@@ -80,7 +83,7 @@ internal sealed class ReconnectingClients(TimeProvider time)
             lock (_gate)
             {
                 _until = until > _until ? until : _until;
-                _handshakes = _handshakes - 1;
+                _handshakes--;
             }
         }
     }

@@ -32,14 +32,22 @@ internal sealed class ServerObserver(
 
     // While etcd is slow, checks pass and fail by chance. Five in a row do not.
     private readonly PromptStreak _steady = new(5, 2 * options.Interval, time);
+    private long _steadyCountedAt;
+
     private CheckResult _last = new(BackendState.Unknown);
     private (long At, bool IsPrompt)? _heartbeat;
+
+    /// <summary>When the first check was sent that has had no answer of any kind.</summary>
     private long? _unansweredSince;
+
+    /// <summary>When the first check was sent that has had no answer, or only "no etcd". A heartbeat moves it forward.</summary>
     private long? _stalledSince;
+
+    /// <summary>When the last heartbeat or answer to a ping came.</summary>
     private long _heardAt = long.MinValue;
-    private long _countedAt;
+
     private long _lostPacketAt;
-    private int _listensInVain;
+    private int _streamsWithoutHeartbeat;
     private int _results;
     private bool _isCheckRequested;
 
@@ -51,49 +59,76 @@ internal sealed class ServerObserver(
     {
         lock (_gate)
         {
-            var heard = Math.Max(_heardAt, backend.LastHeard ?? long.MinValue);
             var tcp = probe.TcpInfoOf(backend.Address);
-            if (tcp is not { Retransmissions: 0 } open || open.SinceAcknowledgement > HealthPolicy.LongestQuiet)
+            var isLossless = tcp is { Retransmissions: 0 } open && open.SinceAcknowledgement <= HealthPolicy.MaxKeepAliveGap;
+            if (!isLossless)
                 _lostPacketAt = time.GetTimestamp();
-            return new(_last)
+
+            // Bytes on a client's connection count as a sign of life too.
+            var heardAt = Math.Max(_heardAt, backend.LastHeard ?? long.MinValue);
+            var isUnheardSinceCheck = _unansweredSince > heardAt;
+            var mayPing = probe.SharesConnection || !isUnheardSinceCheck;
+
+            return new Observation(_last)
             {
-                Check = _check.Question,
-                Ping = probe.SharesConnection || !(_unansweredSince > heard) ? _ping.Question : null,
-                Heartbeat = _heartbeat is var (at, isPrompt) ? (time.GetElapsedTime(at), isPrompt && _steady.InARow > 0) : null,
+                Check = _check.State,
+                Ping = mayPing ? _ping.State : null,
+                Heartbeat = ObserveHeartbeat(),
                 Tcp = tcp,
                 LosslessFor = time.GetElapsedTime(_lostPacketAt),
                 IsCheckRequested = _isCheckRequested,
-                SilentFor = _unansweredSince is { } asked ? time.GetElapsedTime(Math.Max(asked, heard)) : default,
-                StalledFor = _stalledSince is { } stalled ? time.GetElapsedTime(stalled) : default,
+                UnresponsiveFor = _unansweredSince is { } asked ? time.GetElapsedTime(Math.Max(asked, heardAt)) : TimeSpan.Zero,
+                StalledFor = _stalledSince is { } stalled ? time.GetElapsedTime(stalled) : TimeSpan.Zero,
                 IsPrompt = IsPrompt,
                 IsOverloaded = _lateness.IsChronic,
-                IsRestarting = backend.WasReady && _last is { State: BackendState.Down, IsShuttingDown: true },
+                IsRestarting = backend.WasReady && _last.State == BackendState.Down && _last.IsShuttingDown,
                 IsListed = backend.Listed,
                 IsEjected = backend.IsEjected,
-                MayHaveClients =
-                    backend.Connections > 0
-                    || (!backend.IsEjected && (backend.Listed || (backend.HasFailedInService && !_last.IsShuttingDown))),
+                MayHaveClients = MayHaveClients(),
                 DrainingFor = backend.DrainingFor,
             };
         }
     }
 
+    private (TimeSpan Age, bool IsGood)? ObserveHeartbeat()
+    {
+        if (_heartbeat is not { } last)
+            return null;
+        return (time.GetElapsedTime(last.At), last.IsPrompt && _steady.InARow > 0);
+    }
+
+    private bool MayHaveClients()
+    {
+        if (backend.Connections > 0)
+            return true;
+        if (backend.IsEjected)
+            return false;
+
+        // Pods connect to the listed servers directly. If one fails, they stay connected to it even after it is off the list.
+        return backend.Listed || (backend.HasFailedInService && !_last.IsShuttingDown);
+    }
+
     /// <summary>How many checks have ended, and heartbeats have come, since the last call.</summary>
     public int TakeResults() => Interlocked.Exchange(ref _results, 0);
 
-    /// <summary>Nothing comes of it for a server that is known to be in trouble.</summary>
-    public void RequestCheck() => Note(() => _isCheckRequested |= _last.HasPassed && !_check.IsOpen);
+    /// <summary>Asks for an early check. It is ignored if one is open, or the last has failed anyway.</summary>
+    public void RequestCheck() =>
+        Update(() =>
+        {
+            if (_last.HasPassed && !_check.IsOpen)
+                _isCheckRequested = true;
+        });
 
-    /// <summary>It counts until the next check has ended.</summary>
-    public void NoteFailure(string reason) => Note(() => _last = _last with { State = BackendState.Down, Reason = reason });
+    /// <summary>The server is Down until the next check has ended.</summary>
+    public void NoteFailure(string reason) => Update(() => _last = _last with { State = BackendState.Down, Reason = reason });
 
     public void Check()
     {
         lock (_gate)
         {
-            var sent = _check.Open();
-            _unansweredSince = _unansweredSince ?? sent;
-            _stalledSince = _stalledSince ?? sent;
+            var sentAt = _check.Open();
+            _unansweredSince ??= sentAt;
+            _stalledSince ??= sentAt;
             _isCheckRequested = false;
         }
         _ = CheckAsync();
@@ -106,7 +141,7 @@ internal sealed class ServerObserver(
         _ = PingAsync();
     }
 
-    /// <summary>For the sake of its clients that come through no balancer. The other balancers tell it too.</summary>
+    /// <summary>Tells the server, so that it can send away the clients that come through no balancer.</summary>
     public void ReportEjection() => _ = FailureOfAsync(stop => probe.ReportEjectionAsync(backend.Address, stop), options.Timeout);
 
     public void Dispose() => _stop.Cancel();
@@ -116,86 +151,113 @@ internal sealed class ServerObserver(
         string? reason = null;
         var failure = await FailureOfAsync(async stop => reason = await probe.ProbeAsync(backend.Address, stop), RequestTimeout);
         var isRefused = failure?.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+        var isTlsRefused = failure is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError };
         var result = failure switch
         {
             null => new CheckResult(reason is null ? BackendState.Ready : BackendState.NotReady, reason),
-            OperationCanceledException => new(BackendState.Down, "no answer to /readyz within a minute"),
-            _ => new(BackendState.Down, (failure.InnerException ?? failure).Message),
+            OperationCanceledException => new CheckResult(BackendState.Down, "no answer to /readyz within a minute"),
+            _ => new CheckResult(BackendState.Down, (failure.InnerException ?? failure).Message),
         };
-        var isAnswered = isRefused || failure is null or HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError };
-        Note(() => Conclude(result with { IsShuttingDown = isRefused || reason == IHealthProbe.ShuttingDown }, isAnswered));
+        result = result with { IsShuttingDown = isRefused || reason == IHealthProbe.ShuttingDown };
+
+        // A refusal is an answer too: the server is down, but it is not unresponsive.
+        var isAnswered = failure is null || isRefused || isTlsRefused;
+        Update(() => FinishCheck(result, isAnswered));
     }
 
-    private void Conclude(CheckResult result, bool isAnswered)
+    private void FinishCheck(CheckResult result, bool isAnswered)
     {
-        _last = result with { Took = _check.Close(result.HasPassed) };
-        _unansweredSince = isAnswered ? null : _unansweredSince;
-        _stalledSince = !isAnswered || result.Reason == IHealthProbe.WithoutEtcd ? _stalledSince : null;
-        var isInTime = _last.Took <= options.InTime;
-        Count(isLate: !isInTime, isGood: result.HasPassed && isInTime);
+        var took = _check.Close(result.HasPassed);
+        _last = result with { Took = took };
+        if (isAnswered)
+        {
+            _unansweredSince = null;
+            if (result.Reason != IHealthProbe.WithoutEtcd)
+                _stalledSince = null;
+        }
+
+        var isInTime = took <= options.InTime;
+        CountResult(isLate: !isInTime, isGood: result.HasPassed && isInTime);
+
         if (!result.HasPassed)
-            _listensInVain = 0;
-        else if (!_listening.IsOpen && _listening.Question.Age >= ListenAgain.After(_listensInVain))
+            _streamsWithoutHeartbeat = 0;
+        else if (!_listening.IsOpen && _listening.State.Age >= ListenAgain.After(_streamsWithoutHeartbeat))
             _ = ListenAsync();
     }
 
-    /// <summary>The quick answers of a comparison count as one.</summary>
-    private void Count(bool isLate, bool isGood)
+    private void CountResult(bool isLate, bool isGood)
     {
         Interlocked.Increment(ref _results);
         _lateness.Count(isLate);
-        if (isGood && _steady.InARow > 0 && time.GetElapsedTime(_countedAt) < options.Interval / 2)
+
+        // "Prompt" means five intervals. The six quick checks of a comparison must not make a server prompt in half a second.
+        var followsGoodResult = _steady.InARow > 0 && time.GetElapsedTime(_steadyCountedAt) < options.Interval / 2;
+        if (isGood && followsGoodResult)
             return;
-        _countedAt = time.GetTimestamp();
+        _steadyCountedAt = time.GetTimestamp();
         _steady.Answered(isGood);
     }
 
     private async Task PingAsync()
     {
-        var isAnswered = await FailureOfAsync(stop => probe.PingAsync(backend.Address, stop), RequestTimeout) is null;
-        Note(() =>
+        var failure = await FailureOfAsync(stop => probe.PingAsync(backend.Address, stop), RequestTimeout);
+        Update(() =>
         {
-            _ping.Close(isAnswered);
-            _heardAt = isAnswered ? time.GetTimestamp() : _heardAt;
+            _ping.Close(isGood: failure is null);
+            if (failure is null)
+                _heardAt = time.GetTimestamp();
         });
     }
 
     private async Task ListenAsync()
     {
         _listening.Open();
-        // A tenth of the interval is left for a heartbeat's way.
-        await FailureOfAsync(
-            stop => probe.ListenAsync(backend.Address, options.Interval * 0.9, NoteHeartbeat, stop),
-            Timeout.InfiniteTimeSpan
-        );
-        Note(() =>
+        var period = options.Interval * 0.9; // A tenth of the interval is left for the network.
+        await FailureOfAsync(stop => probe.ListenAsync(backend.Address, period, NoteHeartbeat, stop), Timeout.InfiniteTimeSpan);
+        Update(FinishListening);
+    }
+
+    private void FinishListening()
+    {
+        _listening.Close(isGood: false);
+        if (_heartbeat is null)
         {
-            _listening.Close(isGood: false);
-            _isCheckRequested |= _heartbeat is not null;
-            _listensInVain = _heartbeat is null ? _listensInVain + 1 : 0;
-            _heartbeat = null;
-        });
+            _streamsWithoutHeartbeat++;
+            return;
+        }
+        _streamsWithoutHeartbeat = 0;
+        _heartbeat = null;
+        _isCheckRequested = true;
     }
 
     private void NoteHeartbeat(byte heartbeat)
     {
         lock (_gate)
         {
-            var isLate = heartbeat != HeartbeatApi.Prompt || (_heartbeat is var (last, _) && time.GetElapsedTime(last) > options.Interval);
-            Count(isLate, isGood: heartbeat == HeartbeatApi.Prompt && _steady.InARow > 0);
-            _heartbeat = (_heardAt = time.GetTimestamp(), heartbeat == HeartbeatApi.Prompt);
-            _stalledSince = _stalledSince is null ? null : _heardAt;
+            var isPrompt = heartbeat == HeartbeatApi.Prompt;
+            var cameLate = _heartbeat is { } previous && time.GetElapsedTime(previous.At) > options.Interval;
+
+            // Heartbeats continue a streak of good results, but only a check begins one.
+            CountResult(isLate: !isPrompt || cameLate, isGood: isPrompt && _steady.InARow > 0);
+
+            _heardAt = time.GetTimestamp();
+            _heartbeat = (_heardAt, isPrompt);
+
+            // A server sends heartbeats only while it has etcd.
+            if (_stalledSince is not null)
+                _stalledSince = _heardAt;
         }
     }
 
-    private void Note(Action change)
+    /// <summary>Makes a change under the lock, and then wakes the monitor.</summary>
+    private void Update(Action change)
     {
         lock (_gate)
             change();
         changed();
     }
 
-    /// <summary>Of any kind: a request that threw would stay open for ever.</summary>
+    /// <summary>Runs a request, and returns its exception. It catches all: a request that threw would stay open for ever.</summary>
     private async Task<Exception?> FailureOfAsync(Func<CancellationToken, Task> request, TimeSpan timeout)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding); // Out of the caller's lock.
@@ -215,25 +277,30 @@ internal sealed class ServerObserver(
 
     private sealed class Request(TimeProvider time)
     {
-        private readonly PromptStreak _quick = new(HealthPolicy.QuickAnswers, HealthPolicy.Pace + HealthMonitorOptions.SlowAnswer, time);
+        private readonly PromptStreak _quick = new(
+            HealthPolicy.QuickAnswers,
+            HealthPolicy.ComparisonInterval + HealthMonitorOptions.SlowAnswer,
+            time
+        );
         private long? _sentAt;
 
         public bool IsOpen { get; private set; }
 
-        public Question Question => new(_sentAt is { } sent ? time.GetElapsedTime(sent) : TimeSpan.MaxValue, IsOpen, _quick.InARow);
+        public RequestState State => new(_sentAt is { } sent ? time.GetElapsedTime(sent) : TimeSpan.MaxValue, IsOpen, _quick.InARow);
 
         public long Open()
         {
             IsOpen = true;
-            return (_sentAt = time.GetTimestamp()).Value;
+            _sentAt = time.GetTimestamp();
+            return _sentAt.Value;
         }
 
         /// <returns>How long it took.</returns>
         public TimeSpan Close(bool isGood)
         {
             IsOpen = false;
-            _quick.Answered(isGood && Question.Age <= HealthMonitorOptions.SlowAnswer);
-            return Question.Age;
+            _quick.Answered(isGood && State.Age <= HealthMonitorOptions.SlowAnswer);
+            return State.Age;
         }
     }
 }

@@ -21,15 +21,20 @@ internal sealed class VerdictExecutor(
     private static readonly TimeSpan WhileClientsMove = TimeSpan.FromSeconds(10);
 
     // A pause of the garbage collector is shorter.
-    private readonly AdaptiveTimeout _patience = new(TimeSpan.FromSeconds(1.5), time);
+    private readonly AdaptiveTimeout _outlierTimeout = new(TimeSpan.FromSeconds(1.5), time);
     private readonly Dictionary<Backend, (long At, bool MayBeWrong)> _ejections = [];
-    private readonly HashSet<Backend> _inService = []; // ready once, and neither ejected nor dead since
-    private (Backend Server, long At)? _lastDeath; // until that server is ready again
+
+    /// <summary>The servers that have been ready, and have neither died nor been ejected since.</summary>
+    private readonly HashSet<Backend> _inService = [];
+
+    /// <summary>Kept until that server is ready again.</summary>
+    private (Backend Server, long At)? _lastDeath;
+
     private long? _lastOutlierAt;
 
-    public TimeSpan Patience => AreClientsMoving ? 4 * _patience.Current : _patience.Current;
+    public TimeSpan OutlierTimeout => AreClientsMoving ? 4 * _outlierTimeout.Current : _outlierTimeout.Current;
 
-    public bool ExpectsPauses => _patience.Times > 1;
+    public bool ExpectsPauses => _outlierTimeout.Times > 1;
 
     public bool AreClientsMoving => IsRecent(_lastDeath?.At) || IsRecent(_lastOutlierAt);
 
@@ -40,7 +45,8 @@ internal sealed class VerdictExecutor(
         var hasChanged = SetState(backend, verdict);
         NoteDeath(backend, verdict, seen);
         metrics.Checked(backend, observer.TakeResults());
-        // Its connections take a moment to close.
+
+        // The connections take a moment to close, and meanwhile the verdict stays the same. That is no second ejection.
         var ejects = verdict.Ejection != Ejection.None && !WasEjectedWithin(options.Interval, backend);
         if (ejects)
             Eject(observer, verdict, seen);
@@ -48,8 +54,10 @@ internal sealed class VerdictExecutor(
             observer.Check();
         if (verdict.Pings)
             observer.Ping();
-        // One that has failed stays long enough for kube-proxy to act on its ejection.
-        if (!backend.Listed && !seen.MayHaveClients && !(backend.IsEjected && WasEjectedWithin(options.DrainTimeout, backend)))
+
+        // An ejected server stays in the pool for a while, because kube-proxy reads there whose connections it has to move.
+        var isNewlyEjected = backend.IsEjected && WasEjectedWithin(options.DrainTimeout, backend);
+        if (!backend.Listed && !seen.MayHaveClients && !isNewlyEjected)
         {
             _ejections.Remove(backend);
             _inService.Remove(backend);
@@ -93,7 +101,7 @@ internal sealed class VerdictExecutor(
         }
         log.LogInformation("Server {Backend} is ready", backend);
         if (_ejections.Remove(backend, out var last) && last.MayBeWrong)
-            _patience.CameBack(last.At);
+            _outlierTimeout.CameBack(last.At);
         return true;
     }
 
@@ -101,15 +109,20 @@ internal sealed class VerdictExecutor(
     {
         var backend = observer.Backend;
         var reason = verdict.Reason ?? "no longer listed";
-        if (backend.Connections is > 0 and var connections)
+        var connections = backend.Connections;
+        if (connections > 0)
         {
             log.LogInformation("Closing {Connections} connections of {Backend}: {Reason}", connections, backend, reason);
             metrics.Evicted(backend);
         }
         else
+        {
             log.LogInformation("Ejecting {Backend}: {Reason}", backend, reason);
-        // A server that only finishes starting or restarts does not prove the verdict wrong.
-        _ejections[backend] = (time.GetTimestamp(), backend is { Listed: true, WasReady: true } && !seen.Last.IsShuttingDown);
+        }
+
+        // If it is ready again at once, it was only slow, and the ejection was wrong. Not so if it was starting or restarting.
+        var mayBeWrong = backend.Listed && backend.WasReady && !seen.Last.IsShuttingDown;
+        _ejections[backend] = (time.GetTimestamp(), mayBeWrong);
         if (verdict.Ejection == Ejection.Outlier)
             _lastOutlierAt = time.GetTimestamp();
         if (verdict.Ejection != Ejection.Drained)

@@ -71,7 +71,7 @@ internal sealed class BackendConnector(BackendSelector selector, HealthMonitor h
     /// <inheritdoc cref="HealthMonitor.ExpectAnswer"/>
     public void ExpectAnswer(Backend backend) => health.ExpectAnswer(backend);
 
-    /// <summary>The server closed, or stayed silent, before its first byte.</summary>
+    /// <summary>The server closed the connection, or timed out, before its first byte.</summary>
     public void ReportUnanswered(Backend backend)
     {
         metrics.Retried(backend);

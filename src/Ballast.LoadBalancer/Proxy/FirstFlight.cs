@@ -66,7 +66,7 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
     private async ValueTask<bool> IsAnsweredAsync(BackendConnection server, HashSet<Backend> tried, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, server.Evicted);
-        var silence = new Signal(server.Unanswered);
+        var unanswered = new Signal(server.Unanswered);
         try
         {
             if (_length > 0)
@@ -77,20 +77,20 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
             while (true)
             {
                 _ = CanTakeMore
-                    ? await Task.WhenAny(answer, silence.Fired, ClientReadable ??= PeekAsync(client, cancel))
-                    : await Task.WhenAny(answer, silence.Fired);
+                    ? await Task.WhenAny(answer, unanswered.Fired, ClientReadable ??= PeekAsync(client, cancel))
+                    : await Task.WhenAny(answer, unanswered.Fired);
                 if (answer.IsCompleted)
                 {
                     // Readable with nothing to read is the end of the stream. To a client that said nothing, or ended, that is the answer.
                     return await answer > 0 || _length == 0 || !CanTakeMore;
                 }
-                if (silence.Fired.IsCompleted)
+                if (unanswered.Fired.IsCompleted)
                 {
                     // A slow server is better than none: leave it only for one that is known to be ready.
                     if (connector.HasReadyServer(tried))
                         return false;
-                    silence.Dispose();
-                    silence = new Signal(server.Backend.Unanswered);
+                    unanswered.Dispose();
+                    unanswered = new Signal(server.Backend.Unanswered);
                 }
                 else
                 {
@@ -108,7 +108,7 @@ internal sealed class FirstFlight(Socket client, BackendConnector connector, Tim
         }
         finally
         {
-            silence.Dispose();
+            unanswered.Dispose();
         }
     }
 

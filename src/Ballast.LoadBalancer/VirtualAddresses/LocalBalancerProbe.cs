@@ -39,7 +39,10 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
             return _isReady;
         _isReady = _question.Result;
         if (time.GetElapsedTime(_askedAt) >= LeastInterval)
-            (_askedAt, _question) = (time.GetTimestamp(), AskAsync());
+        {
+            _askedAt = time.GetTimestamp();
+            _question = AskAsync();
+        }
         return _isReady;
     }
 
@@ -59,11 +62,11 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
                 _lastReady = time.GetTimestamp();
             return _lastReady is { } ready && time.GetElapsedTime(ready) < Grace;
         }
-        catch (Exception silent) when (silent is HttpRequestException or OperationCanceledException)
+        catch (Exception unavailable) when (unavailable is HttpRequestException or OperationCanceledException)
         {
             _canDepart = false;
             _streak.Answered(isGood: false);
-            if (silent is HttpRequestException) // Its port is closed, so the next answer is another process's.
+            if (unavailable is HttpRequestException) // Its port is closed, so the next answer is another process's.
                 _wasGreen = _hasFaltered = false;
             return false;
         }

@@ -118,7 +118,7 @@ internal sealed class DashboardHandler(Func<Page?> page, Sessions sessions, Time
         do
         {
             var now = time.GetUtcNow();
-            // Silence makes the browser say that it is out of date.
+            // Without events, the browser says that it is out of date.
             if (page() is not { } current)
                 continue;
             var sections = current.Sections.Where(Changed).ToDictionary();

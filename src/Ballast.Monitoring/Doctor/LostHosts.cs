@@ -30,7 +30,7 @@ internal static class LostHosts
                 (await Probe.RunAsync(token => api.GetRawAsync(path, token), time, cancel)).Dispose();
                 return new(node, true);
             }
-            catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException or TimeoutException)
+            catch (Exception e) when (e.IsApiFailure)
             {
                 return new(node, e is TimeoutException || (e is HttpOperationException answer && answer.Code > 500) ? false : null);
             }

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Ballast.Admin;
 using Ballast.Admin.Status;
 using Ballast.Client;
-using k8s.Autorest;
 
 namespace Ballast.Monitoring.Observations;
 
@@ -47,12 +46,10 @@ internal static class Fact
 
     /// <summary>Whether the cluster or its files are at fault, as opposed to this program.</summary>
     public static bool IsExpected(Exception e) =>
-        e
-            is HttpRequestException
-                or HttpOperationException
-                or WatchExpiredException
+        e.IsApiFailure
+        || e
+            is WatchExpiredException
                 or WatchFailedException
-                or IOException
                 or UnauthorizedAccessException
                 or JsonException
                 or FormatException

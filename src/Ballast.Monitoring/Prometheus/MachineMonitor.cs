@@ -4,6 +4,7 @@ using Ballast.Admin;
 using Ballast.Admin.Hosts;
 using Ballast.Admin.Prerequisites;
 using Ballast.ComponentBase.Linux;
+using Ballast.ComponentBase.Processes;
 using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Monitoring.Prometheus;
@@ -18,13 +19,18 @@ public sealed class MachineMonitor(HostPaths paths, IPAddress address, TimeProvi
     private const string Applied = "applied";
 
     /// <summary>With setgid on its folder, a new file has the group from the start.</summary>
-    private const string Prepare = $"""
-        PATH=$PATH:/usr/sbin:/sbin
-        getent passwd {User} >/dev/null || useradd --system --user-group --no-create-home --home-dir "$1" --shell /bin/false {User}
-        install -d -m 750 -g {User} "$1" "$1/etc" "$1/var" "$1/var/lib"
-        install -d -m 2750 -g {User} "$1/{PrometheusDaemon.Etc}"
-        install -d -m 700 -o {User} "$1/{PrometheusDaemon.Data}" "$1/{MonitorDaemons.AlertmanagerData}"
-        """;
+    private static string Prepare =>
+        EmbeddedScript.Read(
+            typeof(MachineMonitor),
+            "prepare-monitor.sh",
+            new()
+            {
+                ["user"] = User,
+                ["etc"] = PrometheusDaemon.Etc,
+                ["data"] = PrometheusDaemon.Data,
+                ["alertmanager_data"] = MonitorDaemons.AlertmanagerData,
+            }
+        );
 
     private static readonly TimeSpan UntilReady = TimeSpan.FromMinutes(3);
 

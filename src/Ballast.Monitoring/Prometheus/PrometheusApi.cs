@@ -26,7 +26,7 @@ public sealed class PrometheusApi(Uri url, string password = "") : IDisposable
             using var answer = await _http.GetAsync(new Uri("/-/ready", UriKind.Relative), cancel);
             return answer.IsSuccessStatusCode;
         }
-        catch (Exception silent) when (IsUnanswered(silent))
+        catch (Exception unavailable) when (IsUnanswered(unavailable))
         {
             return false;
         }
@@ -56,9 +56,9 @@ public sealed class PrometheusApi(Uri url, string password = "") : IDisposable
             var answer = await _http.GetFromJsonAsync($"/api/v1/{path}", JsonCodec.Web.TypeInfo<JsonElement>(), cancel);
             return [.. answer.GetProperty("data").GetProperty(field).EnumerateArray()];
         }
-        catch (Exception silent) when (IsUnanswered(silent))
+        catch (Exception unavailable) when (IsUnanswered(unavailable))
         {
-            throw new ClusterException($"Prometheus at {url} cannot be asked: {silent.Message}");
+            throw new ClusterException($"Prometheus at {url} cannot be asked: {unavailable.Message}");
         }
     }
 

@@ -25,7 +25,8 @@ internal sealed class NodeFitness(
 
     /// <summary>Most other nodes do not answer, so most endpoints are out of reach. Routers may still reach this node.</summary>
     private bool IsCutOff =>
-        health.Unreachable is { Count: > 0 } silent && 2 * nodes.Others.Count(node => silent.Contains(node.Name())) > nodes.Others.Count();
+        health.Unreachable is { Count: > 0 } unreachable
+        && 2 * nodes.Others.Count(node => unreachable.Contains(node.Name())) > nodes.Others.Count();
 
     public async Task RunAsync(CancellationToken cancel)
     {

@@ -3,7 +3,6 @@ using Ballast.Client;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Waiting;
 using Ballast.Proxy.Peers;
-using k8s.Autorest;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.Proxy.Nodes;
@@ -90,7 +89,7 @@ internal sealed class ApiContact(
             await read(deadline.Token);
             return true;
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception e) when (e.IsApiFailure || e is OperationCanceledException)
         {
             _log.LogInformation("Another node has lost the API, and a read here has failed too: {Message}", e.ApiMessage);
             return false;

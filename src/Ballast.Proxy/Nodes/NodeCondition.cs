@@ -1,6 +1,5 @@
 using Ballast.Client;
 using Ballast.ComponentBase.Commands;
-using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -42,7 +41,7 @@ internal sealed class NodeCondition(string type, ApiClient client, ClusterNodes 
             await client.Resources<V1Node>().StrategicMergePatchAsync(null, own.Name(), patch, cancel, "status");
             _unwritten = null;
         }
-        catch (Exception failure) when (failure is HttpRequestException or HttpOperationException or IOException or TimeoutException)
+        catch (Exception failure) when (failure.IsApiFailure)
         {
             if (!isRetry)
                 _log.LogWarning("Cannot set the condition {Type}: {Message}", type, failure.ApiMessage);

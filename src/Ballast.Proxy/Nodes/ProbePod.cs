@@ -90,13 +90,13 @@ internal sealed class ProbePod : IDisposable
     public async Task<bool> ReachesAsync(IPAddress address, int port, TimeProvider time, CancellationToken cancel) =>
         await ConnectAsync(new(address, port), milliseconds: 900, time, cancel) == ConnectResult.Accepted;
 
-    /// <summary>The same for a probe pod. Any pod can fill its backlog, so after silence its closed port is tried too.</summary>
+    /// <summary>The same for a probe pod. Any pod can fill its backlog, so after a timeout its closed port is tried too.</summary>
     public async Task<bool> ReachesProbeAsync(IPAddress address, TimeProvider time, CancellationToken cancel)
     {
         var result = await ConnectAsync(new(address, Port), milliseconds: 900, time, cancel);
         if (result != ConnectResult.Dropped)
             return result == ConnectResult.Accepted;
-        // Twice, because a firewall that rejects seems silent while it has used up its one ICMP message a second.
+        // Twice, because a firewall that rejects seems to drop packets while it has used up its one ICMP message a second.
         return await RefusesAsync() && await RefusesAsync();
 
         async Task<bool> RefusesAsync() =>

@@ -30,7 +30,7 @@ internal enum Fact
     // Of the path to one of its pod ranges.
     GatewayHasAnswered,
     ProbePodHasAnswered,
-    PathIsSilent,
+    PathIsDown,
 
     /// <summary>Services avoid the pods in the range.</summary>
     RangeIsAvoided,

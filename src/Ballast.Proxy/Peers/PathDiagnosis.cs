@@ -33,7 +33,7 @@ internal sealed class PathDiagnosis(ClusterNodes nodes, PodRoutes routes, WireGu
         routes.Current.Any(route => route.Node.Name() == node && Describe(route) == description);
 
     /// <returns>Null if the node itself is gone, which is not the path's fault.</returns>
-    public async Task<BrokenPath?> ExplainSilenceAsync(PodRoute route, CancellationToken cancel)
+    public async Task<BrokenPath?> ExplainOutageAsync(PodRoute route, CancellationToken cancel)
     {
         if (health.PathTo(route.Node.Name()) == PathState.Lost || !await probes.AnswersAsync(route.Address, cancel))
             return null;
@@ -67,7 +67,7 @@ internal sealed class PathDiagnosis(ClusterNodes nodes, PodRoutes routes, WireGu
         mesh.HandshakeWith(route.Node.Name()) switch
         {
             Handshake.None => $"allow UDP port {WireGuardApi.Port} between the nodes",
-            Handshake.SinceSilence => $"handshakes pass, so let the nodes' firewalls accept what comes from {WireGuardDevice.Prefix}",
+            Handshake.SinceOutage => $"handshakes pass, so let the nodes' firewalls accept what comes from {WireGuardDevice.Prefix}",
             _ => null,
         };
 

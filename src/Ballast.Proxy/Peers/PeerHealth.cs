@@ -15,7 +15,7 @@ internal enum PathState
     Works,
 
     /// <summary>Nothing answers over it, but its node may be alive.</summary>
-    Silent,
+    Down,
 
     /// <summary>The node does not answer at its own address either.</summary>
     Lost,
@@ -27,7 +27,7 @@ internal enum PathState
 /// </summary>
 internal sealed class PeerHealth
 {
-    private static readonly Fact[] PathFaults = [Fact.PathIsSilent, Fact.RangeIsAvoided, Fact.FamilyIsAvoided];
+    private static readonly Fact[] PathFaults = [Fact.PathIsDown, Fact.RangeIsAvoided, Fact.FamilyIsAvoided];
 
     private readonly ClusterNodes _nodes;
     private readonly StateFile<Finding[]>? _file;
@@ -53,7 +53,7 @@ internal sealed class PeerHealth
     public ILookup<string, IPNetwork> CutOff { get; private set; } = Array.Empty<IPNetwork>().ToLookup(_ => "");
 
     /// <summary>The nodes that have at least one range over whose path nothing answers.</summary>
-    public IReadOnlyList<string> WithSilentPath { get; private set; } = [];
+    public IReadOnlyList<string> WithPathDown { get; private set; } = [];
 
     public bool SomeNodeHangs { get; private set; }
 
@@ -67,11 +67,11 @@ internal sealed class PeerHealth
         if (Peer.Of(node) is not { } peer)
             return PathState.Unknown;
         var ranges = ClusterNodes.PodRangesOf(node).Select(range => $"{range}").ToList();
-        if (ranges.Exists(range => HasAnswered(range) && !Has(new(peer, Fact.PathIsSilent, range))))
+        if (ranges.Exists(range => HasAnswered(range) && !Has(new(peer, Fact.PathIsDown, range))))
             return PathState.Works;
-        if (!ranges.Exists(range => Has(new(peer, Fact.PathIsSilent, range))))
+        if (!ranges.Exists(range => Has(new(peer, Fact.PathIsDown, range))))
             return PathState.Unknown;
-        return Has(new(peer, Fact.IsLost)) ? PathState.Lost : PathState.Silent;
+        return Has(new(peer, Fact.IsLost)) ? PathState.Lost : PathState.Down;
 
         bool HasAnswered(string range) => Has(new(peer, Fact.GatewayHasAnswered, range)) || Has(new(peer, Fact.ProbePodHasAnswered, range));
     }
@@ -132,7 +132,7 @@ internal sealed class PeerHealth
             from range in Parsed.Networks([fault.Range ?? ""])
             select (fault.Peer.Name, Avoided: fault.Fact == Fact.RangeIsAvoided ? range : new IPNetwork(range.BaseAddress, 0))
         ).ToLookup(cut => cut.Name, cut => cut.Avoided);
-        WithSilentPath = [.. faults.Where(f => f.Fact == Fact.PathIsSilent).Select(f => f.Peer.Name).Distinct()];
+        WithPathDown = [.. faults.Where(f => f.Fact == Fact.PathIsDown).Select(f => f.Peer.Name).Distinct()];
         SomeNodeHangs = faults.Any(f => f.Fact == Fact.Hangs);
     }
 }

@@ -83,7 +83,7 @@ internal sealed class PodPathProber(
             var pods = ReachesProbePodAsync(path, cancel);
             if (!await probes.AnswersAsync(gateway, cancel))
             {
-                await JudgeSilenceAsync(path, await pods, cancel);
+                await JudgeOutageAsync(path, await pods, cancel);
                 return;
             }
         }
@@ -94,7 +94,7 @@ internal sealed class PodPathProber(
             await JudgeForwardingAsync(path, cancel);
     }
 
-    private async Task JudgeSilenceAsync(ProbedPath path, bool? reachesProbePod, CancellationToken cancel)
+    private async Task JudgeOutageAsync(ProbedPath path, bool? reachesProbePod, CancellationToken cancel)
     {
         if (reachesProbePod == true)
         {
@@ -108,9 +108,9 @@ internal sealed class PodPathProber(
             || diagnosis.LacksHandshake(path.Route)
             || (reachesProbePod == false && await HasProbePodAsync(path, cancel));
         var avoided = path.Route.IsEncrypted ? Fact.FamilyIsAvoided : Fact.RangeIsAvoided;
-        SetFaults(path, isBorneOut ? [Fact.PathIsSilent, avoided] : [Fact.PathIsSilent]);
+        SetFaults(path, isBorneOut ? [Fact.PathIsDown, avoided] : [Fact.PathIsDown]);
         if (IsTimeToExplain(path))
-            (path.Report, path.IsKnown) = (await diagnosis.ExplainSilenceAsync(path.Route, cancel), true);
+            (path.Report, path.IsKnown) = (await diagnosis.ExplainOutageAsync(path.Route, cancel), true);
     }
 
     private async Task JudgeForwardingAsync(ProbedPath path, CancellationToken cancel)
@@ -165,7 +165,7 @@ internal sealed class PodPathProber(
     private void SetFaults(ProbedPath path, Fact[] faults)
     {
         path.BrokenAt ??= context.Time.GetTimestamp();
-        if (health.SetFaults(path.Peer, path.Range, faults) && faults.Any(fault => fault != Fact.PathIsSilent))
+        if (health.SetFaults(path.Peer, path.Range, faults) && faults.Any(fault => fault != Fact.PathIsDown))
             _log.LogWarning("The path to {Range} of node {Node} is broken: avoiding its endpoints", path.Range, path.Peer.Name);
     }
 

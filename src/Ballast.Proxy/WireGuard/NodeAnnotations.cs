@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Ballast.Client;
 using Ballast.ComponentBase.PodEncryption;
 using Ballast.Proxy.Nodes;
-using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -31,7 +30,7 @@ internal sealed class NodeAnnotations(ApiClient client, ClusterNodes nodes, ILog
             await client.Resources<V1Node>().MergePatchAsync(null, own.Name(), patch.ToJsonString(), cancel, "status");
             _hasFailed = false;
         }
-        catch (Exception failure) when (failure is HttpRequestException or HttpOperationException or IOException or TimeoutException)
+        catch (Exception failure) when (failure.IsApiFailure)
         {
             if (!_hasFailed)
                 log.LogWarning("Cannot publish this node's WireGuard key and status: {Message}", failure.ApiMessage);

@@ -66,7 +66,7 @@ internal static class PeerClaims
             return working.FirstOrDefault(rivals[0]);
         if (working.Contains(holder))
             return holder;
-        var isLongGone = !holder.HasSession && pathTo(holder.Node.Name()) != PathState.Silent;
+        var isLongGone = !holder.HasSession && pathTo(holder.Node.Name()) != PathState.Down;
         return working.Find(claim => claim.End.Equals(holder.End) || isLongGone) ?? holder;
 
         bool Holds(Claim claim) => claim.Present?.AllowedIPs.Contains(address) == true;

@@ -102,8 +102,7 @@ internal sealed class StageWatch
             _atStart = WireGuardApi.StageIn(map.Data) ?? _atStart;
             return true;
         }
-        catch (Exception e)
-            when (e is HttpOperationException or HttpRequestException or IOException or TimeoutException or OperationCanceledException)
+        catch (Exception e) when (e.IsApiFailure || e is OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
             _log.LogInformation("Cannot read whether the cluster encrypts pod traffic: {Message}", e.ApiMessage);

@@ -1,17 +1,17 @@
 namespace Ballast.Proxy.WireGuard;
 
-/// <summary>What is known of the session with a peer whose path is silent.</summary>
+/// <summary>What is known of the session with a peer whose path is down.</summary>
 internal enum Handshake
 {
     None,
 
     /// <summary>It says nothing about the present.</summary>
-    BeforeSilence,
-    SinceSilence,
+    BeforeOutage,
+    SinceOutage,
 }
 
 /// <summary>
-/// Decides when a tunnel is set up anew: once, after it has been silent for some seconds although its node is not lost. That ends a
+/// Decides when a tunnel is set up anew: once, after it has been down for some seconds although its node is not lost. That ends a
 /// session which only one end has, and the next handshake shows whether the port is open.
 /// </summary>
 internal sealed class TunnelRenewals(TimeProvider time)
@@ -26,7 +26,7 @@ internal sealed class TunnelRenewals(TimeProvider time)
 
     private readonly Lock _lock = new(); // Guards the two below.
     private readonly Dictionary<string, long> _renewedAt = [];
-    private readonly Dictionary<string, Silence> _silences = [];
+    private readonly Dictionary<string, Outage> _outages = [];
 
     private enum Step
     {
@@ -36,20 +36,20 @@ internal sealed class TunnelRenewals(TimeProvider time)
     }
 
     /// <summary>Call it once a second.</summary>
-    /// <param name="silent">The nodes whose path is silent, and that are not lost.</param>
+    /// <param name="unreachable">The nodes whose path is down, and that are not lost.</param>
     /// <param name="goesFirst">Whether this end renews before that node does.</param>
     /// <returns>Whether a sync has something to do.</returns>
-    public bool Look(IReadOnlyList<string> silent, Func<string, bool> goesFirst)
+    public bool Look(IReadOnlyList<string> unreachable, Func<string, bool> goesFirst)
     {
         lock (_lock)
         {
-            foreach (var node in _silences.Keys.Except(silent).ToList())
-                _silences.Remove(node);
+            foreach (var node in _outages.Keys.Except(unreachable).ToList())
+                _outages.Remove(node);
             foreach (var (node, _) in _renewedAt.Where(renewal => time.GetElapsedTime(renewal.Value) >= BetweenRenewals).ToList())
                 _renewedAt.Remove(node);
-            foreach (var node in silent.Where(node => !_silences.ContainsKey(node) && !_renewedAt.ContainsKey(node)))
-                _silences[node] = new(Step.Waiting, time.GetTimestamp(), Delays[goesFirst(node) ? 0 : 1]);
-            return _silences.Values.Any(IsDue);
+            foreach (var node in unreachable.Where(node => !_outages.ContainsKey(node) && !_renewedAt.ContainsKey(node)))
+                _outages[node] = new(Step.Waiting, time.GetTimestamp(), Delays[goesFirst(node) ? 0 : 1]);
+            return _outages.Values.Any(IsDue);
         }
     }
 
@@ -59,10 +59,10 @@ internal sealed class TunnelRenewals(TimeProvider time)
     {
         lock (_lock)
         {
-            var due = _silences.Where(silence => IsDue(silence.Value)).ToList();
-            foreach (var (node, silence) in due)
-                _silences[node] = new(silence.Step + 1, time.GetTimestamp(), HandshakeTime);
-            List<string> renewed = [.. due.Where(silence => silence.Value.Step == Step.Waiting).Select(silence => silence.Key)];
+            var due = _outages.Where(outage => IsDue(outage.Value)).ToList();
+            foreach (var (node, outage) in due)
+                _outages[node] = new(outage.Step + 1, time.GetTimestamp(), HandshakeTime);
+            List<string> renewed = [.. due.Where(outage => outage.Value.Step == Step.Waiting).Select(outage => outage.Key)];
             foreach (var node in renewed)
                 _renewedAt[node] = time.GetTimestamp();
             return renewed;
@@ -73,10 +73,10 @@ internal sealed class TunnelRenewals(TimeProvider time)
     public bool HasChecked(string node)
     {
         lock (_lock)
-            return _silences.GetValueOrDefault(node)?.Step == Step.Checked;
+            return _outages.GetValueOrDefault(node)?.Step == Step.Checked;
     }
 
-    private bool IsDue(Silence silence) => silence.Step != Step.Checked && time.GetElapsedTime(silence.Since) >= silence.Delay;
+    private bool IsDue(Outage outage) => outage.Step != Step.Checked && time.GetElapsedTime(outage.Since) >= outage.Delay;
 
-    private sealed record Silence(Step Step, long Since, TimeSpan Delay);
+    private sealed record Outage(Step Step, long Since, TimeSpan Delay);
 }

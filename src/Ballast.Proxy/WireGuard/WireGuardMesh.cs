@@ -49,7 +49,7 @@ internal sealed class WireGuardMesh(
     {
         if (!HasSession(node))
             return Handshake.None;
-        return _renewals.HasChecked(node) ? Handshake.SinceSilence : Handshake.BeforeSilence;
+        return _renewals.HasChecked(node) ? Handshake.SinceOutage : Handshake.BeforeOutage;
     }
 
     /// <summary>For what the kernel does not announce: a handshake that <c>apply</c> waits for, or a path that works or fails.</summary>
@@ -57,8 +57,8 @@ internal sealed class WireGuardMesh(
     {
         if (PublicKey is not { } own)
             return false;
-        var silent = health.WithSilentPath.Where(node => health.PathTo(node) == PathState.Silent).ToList();
-        var isRenewalDue = _renewals.Look(silent, goesFirst: node => string.CompareOrdinal(own, KeyOf(node)) < 0);
+        var unreachable = health.WithPathDown.Where(node => health.PathTo(node) == PathState.Down).ToList();
+        var isRenewalDue = _renewals.Look(unreachable, goesFirst: node => string.CompareOrdinal(own, KeyOf(node)) < 0);
         return isRenewalDue || _obstacle is not null || _rivals.Any(rival => health.PathTo(rival.Key) != rival.Value);
     }
 
@@ -154,7 +154,7 @@ internal sealed class WireGuardMesh(
     {
         if (network.Underlay.DeviceOfRouteWithin(network.Others.SelectMany(other => other.Ranges)) is { } device)
             return $"another network plugin routes pod traffic through {device}";
-        var silent = network.Others.Select(other => other.Node.Name()).Where(name => !HasSession(name)).ToList();
-        return silent is [] ? null : $"{WireGuardStatus.NoHandshake} {PodNetworkCondition.Some(silent)}";
+        var unreachable = network.Others.Select(other => other.Node.Name()).Where(name => !HasSession(name)).ToList();
+        return unreachable is [] ? null : $"{WireGuardStatus.NoHandshake} {PodNetworkCondition.Some(unreachable)}";
     }
 }

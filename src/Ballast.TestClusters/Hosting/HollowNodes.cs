@@ -64,10 +64,10 @@ internal sealed class HollowNodes(ClusterEnvironment environment, ApiServerHost 
     {
         var oldest = environment.Clock.GetUtcNow() - HollowNode.LeaseDuration / 4;
         foreach (var name in Names)
-            await environment.WaitAsync(name, () => SilentBecauseAsync(name), cancel);
+            await environment.WaitAsync(name, () => NoHeartbeatBecauseAsync(name), cancel);
         await Task.Delay(Delivery, cancel);
 
-        async Task<string?> SilentBecauseAsync(string name)
+        async Task<string?> NoHeartbeatBecauseAsync(string name)
         {
             var lease = await server.Admin.FindAsync(
                 AdminClient.PathOf("coordination.k8s.io/v1", "leases", "kube-node-lease", name),

@@ -7,7 +7,6 @@ using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.Client.Remediation;
 using Ballast.ComponentBase.Flags;
-using k8s.Autorest;
 
 namespace Ballast.Commands;
 
@@ -132,7 +131,7 @@ internal static class RemediationCommand
                     await run(api, result, cancel).WaitAsync(Timeout, cancel);
                     return 0;
                 }
-                catch (Exception e) when (e is HttpRequestException or HttpOperationException or TimeoutException)
+                catch (Exception e) when (e.IsApiFailure)
                 {
                     var why = e is TimeoutException ? $"no answer in {Timeout.TotalSeconds} s" : e.GetBaseException().ApiMessage;
                     throw new ClusterException($"the API cannot be asked: {why}") { Hint = $"ballast status{scope.Flags(result)}" };

@@ -8,7 +8,6 @@ using Ballast.ApiMachinery.Serialization;
 using Ballast.Client;
 using Ballast.ComponentBase.Flags;
 using Ballast.ComponentBase.Http;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Commands;
@@ -191,7 +190,7 @@ internal static class TokenCommand
                     await act(client, result, cancel);
                     return 0;
                 }
-                catch (Exception refused) when (refused is HttpOperationException or HttpRequestException)
+                catch (Exception refused) when (refused.IsHttpFailure)
                 {
                     throw new ClusterException($"the cluster of {path} refused the request or did not answer: {refused.ApiMessage}");
                 }

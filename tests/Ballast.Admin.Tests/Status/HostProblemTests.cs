@@ -28,7 +28,7 @@ public sealed class HostProblemTests
         await dead.KillAsync();
         EtcdMemberStatus[] expected =
         [
-            EtcdMemberStatus.Silent("removed", new("http://127.0.0.1:7"), "it does not answer"),
+            EtcdMemberStatus.Unavailable("removed", new("http://127.0.0.1:7"), "it does not answer"),
             await EtcdMemberStatus.AskAsync(etcd, leader.Name, leader.ClientUrl, TimeProvider.System, Cancel),
         ];
 

@@ -13,7 +13,7 @@ public sealed class SeriesWithoutEndTests
     public async Task What_is_not_served_has_no_series(bool isStranger, int code)
     {
         var name = $"series{Guid.NewGuid():N}";
-        var chain = new BareChain { IsForStrangers = isStranger };
+        var chain = new BareChain { IsUnauthenticated = isStranger };
         foreach (var path in new[] { $"/apis/{name}/v1/cats", $"/apis/example.com/v1/{name}", $"/apis/example.com/v1/cats/tom/{name}" })
         {
             foreach (var query in new[] { "", "?watch=1" })

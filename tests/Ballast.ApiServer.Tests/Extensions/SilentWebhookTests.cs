@@ -73,7 +73,7 @@ public sealed class SilentWebhookTests(ExtensionFixture fixture) : ExtensionTest
     public void One_that_hangs_only_on_some_objects_is_not_silent()
     {
         var time = new FakeTimeProvider();
-        var (silence, started) = (new WebhookSilence(time), time.GetTimestamp());
+        var (silence, started) = (new WebhookOutage(time), time.GetTimestamp());
         time.Advance(TimeSpan.FromSeconds(1));
 
         silence.Answered();

@@ -55,9 +55,9 @@ public sealed class CacheMemoryTests
             new ResourceCacheMetrics(StorageTesting.NewMetrics(), StorageTesting.Resource),
             new FakeTimeProvider()
         );
-        var epoch = new object();
-        cache.Restart(epoch);
-        Assert.True(cache.TryJoin(new ObjectList([], 1, null, null), epoch));
+        var generation = new CacheGeneration();
+        cache.Restart(generation);
+        Assert.True(cache.TryFill(new ObjectList([], 1, null, null), generation));
         for (var i = 0; i < rounds * Objects; i++)
         {
             var (name, revision) = ($"object-{i % Objects:D6}", i + 2);

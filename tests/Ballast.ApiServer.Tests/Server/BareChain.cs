@@ -16,7 +16,7 @@ internal sealed class BareChain : IAuthenticator, IAuthorizer, IResourceCatalog
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Nobody knows who asks.</summary>
-    public bool IsForStrangers { get; init; }
+    public bool IsUnauthenticated { get; init; }
 
     /// <summary>Why the server does not know every resource yet.</summary>
     public string? Incomplete { get; init; }
@@ -38,17 +38,12 @@ internal sealed class BareChain : IAuthenticator, IAuthorizer, IResourceCatalog
     public async Task<HttpResponse> AnswerAsync(DefaultHttpContext http)
     {
         using var lifecycle = new ServerLifecycle();
+        var resources = new ResourceHandlers(this, new AdmissionChain([]), Timeout, TimeProvider.System);
         var chain = new HandlerChain(
-            this,
-            new Impersonation(this),
-            this,
-            new GoAwayChance(0, Random.Shared),
-            new InFlightLimits(1, 1),
-            new PathRoutes(Routes, () => []),
-            new ResourceHandlers(this, new AdmissionChain([]), Timeout, TimeProvider.System),
-            () => Incomplete,
+            new AccessControl(this, new Impersonation(this), this),
+            new RequestLimits(new InFlightLimits(1, 1), Timeout, TimeProvider.System),
+            new RequestRouter(new PathRoutes(Routes, () => []), resources) { Incomplete = () => Incomplete },
             lifecycle,
-            Timeout,
             TimeProvider.System,
             NullLogger<HandlerChain>.Instance
         );
@@ -58,7 +53,7 @@ internal sealed class BareChain : IAuthenticator, IAuthorizer, IResourceCatalog
     }
 
     public ValueTask<UserInfo?> AuthenticateAsync(HttpContext context, CancellationToken cancel) =>
-        new(IsForStrangers ? null : UserInfo.Anonymous);
+        new(IsUnauthenticated ? null : UserInfo.Anonymous);
 
     public ValueTask<(AuthorizationDecision Decision, string Reason)> AuthorizeAsync(
         AuthorizationAttributes attributes,

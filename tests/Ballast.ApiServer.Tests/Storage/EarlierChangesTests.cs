@@ -135,7 +135,7 @@ public sealed class EarlierChangesTests(SingleEtcd etcd) : IClassFixture<SingleE
         keyValues.CurrentRevisionAsync(Arg.Any<CancellationToken>()).Returns(now);
         var feed = new WatchFeed(keyValues, new ScriptedWatches(), time, NullLogger<WatchFeed>.Instance)
         {
-            NeedsFilling = (cache, epoch) => cache.TryJoin(new([], 50_000, null, null), epoch),
+            NeedsFilling = (cache, generation) => cache.TryFill(new([], 50_000, null, null), generation),
         };
         List<ResourceCache> caches =
         [

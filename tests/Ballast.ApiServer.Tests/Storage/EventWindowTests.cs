@@ -62,9 +62,9 @@ public sealed class EventWindowTests
     public void A_quiet_cache_expires_its_changes()
     {
         var cache = new ResourceCache(CodecOf("pods"), new ResourceCacheMetrics(NewMetrics(), Resource), _time);
-        var epoch = new object();
-        cache.Restart(epoch);
-        Assert.True(cache.TryJoin(new ObjectList([], 10, null, null), epoch));
+        var generation = new CacheGeneration();
+        cache.Restart(generation);
+        Assert.True(cache.TryFill(new ObjectList([], 10, null, null), generation));
         var value = """{"metadata":{"name":"a"}}"""u8.ToArray();
         for (var version = 11; version <= 510; version++)
             cache.Apply([new EtcdEvent(false, new EtcdKeyValue(cache.Root + "a", value, version, 11, version - 10, 0), null)]);

@@ -14,11 +14,12 @@ public sealed class NodeIndexTests
         TimeProvider.System
     );
     private long _revision = 1;
+    private readonly CacheGeneration _generation = new();
 
     public NodeIndexTests()
     {
-        _cache.Restart(this);
-        _cache.TryJoin(new([StoredObject.FromStored("a/listed", 1, PodOn("one"))], 1, null, null), this);
+        _cache.Restart(_generation);
+        _cache.TryFill(new([StoredObject.FromStored("a/listed", 1, PodOn("one"))], 1, null, null), _generation);
     }
 
     [Fact]
@@ -84,8 +85,8 @@ public sealed class NodeIndexTests
     [Fact]
     public void A_damaged_pod_does_not_keep_the_cache_from_filling()
     {
-        _cache.Restart(this);
-        Assert.True(_cache.TryJoin(new([StoredObject.FromStored("a/damaged", 1, PodOn("\\x"))], 1, null, null), this));
+        _cache.Restart(_generation);
+        Assert.True(_cache.TryFill(new([StoredObject.FromStored("a/damaged", 1, PodOn("\\x"))], 1, null, null), _generation));
         Assert.NotNull(_cache.CurrentOn("one").Objects.Find("a/damaged"));
     }
 

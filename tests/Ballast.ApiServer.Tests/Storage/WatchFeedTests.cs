@@ -17,14 +17,14 @@ public sealed class WatchFeedTests
     private readonly FakeTimeProvider _time = new();
     private readonly ScriptedWatches _watches = new();
     private readonly IKeyValues _keyValues = Substitute.For<IKeyValues>();
-    private readonly List<object> _fillings = [];
+    private readonly List<CacheGeneration> _fillings = [];
     private readonly WatchFeed _feed;
 
     public WatchFeedTests()
     {
         _feed = new WatchFeed(_keyValues, _watches, _time, NullLogger<WatchFeed>.Instance)
         {
-            NeedsFilling = (_, epoch) => _fillings.Add(epoch),
+            NeedsFilling = (_, generation) => _fillings.Add(generation),
         };
         _feed.Add(new ResourceCache(CodecOf("pods"), new ResourceCacheMetrics(NewMetrics(), Resource), _time));
     }
@@ -84,7 +84,7 @@ public sealed class WatchFeedTests
         await RunAsync(async () =>
         {
             await _watches.StartedAsync();
-            Assert.True(cache.TryJoin(new([], 10, null, 0), _fillings[^1]));
+            Assert.True(cache.TryFill(new([], 10, null, 0), _fillings[^1]));
             Assert.True(cache.Current.IsFilled);
             _feed.ReportReplacedData(3, 10);
             Assert.False(cache.Current.IsFilled);

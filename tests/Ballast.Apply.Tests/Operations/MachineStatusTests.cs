@@ -51,7 +51,7 @@ public sealed class MachineStatusTests : IAsyncLifetime
     public void A_host_whose_SSH_and_etcd_are_both_silent_is_unreachable_whatever_its_Node_says()
     {
         var seen = Status(0);
-        var member = EtcdMemberStatus.Silent(seen.Hosts[2].Name, new("https://10.0.0.3:2379"), "refused");
+        var member = EtcdMemberStatus.Unavailable(seen.Hosts[2].Name, new("https://10.0.0.3:2379"), "refused");
         var off = new SshException(SshFailure.Unreachable, "it does not answer");
 
         var merged = MachineStatus.Merge(

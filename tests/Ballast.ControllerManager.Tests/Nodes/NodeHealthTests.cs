@@ -28,6 +28,6 @@ public sealed class NodeHealthTests
             time.Advance(TimeSpan.FromSeconds(period));
         }
 
-        Assert.Equal(TimeSpan.FromSeconds(allowed), health.AllowedSilence);
+        Assert.Equal(TimeSpan.FromSeconds(allowed), health.GracePeriod);
     }
 }

@@ -10,7 +10,7 @@ public sealed class LabStatusSourceTests
     [InlineData("stopped", "its host is stopped")]
     [InlineData("running", null)]
     public void The_member_on_a_stopped_host_is_known_to_be_lost(string state, string? why) =>
-        Assert.Equal(why, LabStatusSource.WhyEtcdIsSilent(new("control-plane-1", "control-plane", "", "", state, "")));
+        Assert.Equal(why, LabStatusSource.WhyEtcdIsUnavailable(new("control-plane-1", "control-plane", "", "", state, "")));
 
     [Fact]
     public void A_node_that_is_gone_is_missed()

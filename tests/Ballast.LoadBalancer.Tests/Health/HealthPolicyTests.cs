@@ -8,10 +8,14 @@ namespace Ballast.LoadBalancer.Tests.Health;
 public sealed class HealthPolicyTests
 {
     private static readonly Observation Ready = new(new(BackendState.Ready));
-    private static readonly Observation Prompt = Ready with { IsPrompt = true, Check = new(default, Quick: HealthPolicy.QuickAnswers) };
+    private static readonly Observation Prompt = Ready with
+    {
+        IsPrompt = true,
+        Check = new(default, QuickInARow: HealthPolicy.QuickAnswers),
+    };
     private static readonly Observation Overloaded = Ready with { IsOverloaded = true };
     private static readonly Observation Dead = new(new(BackendState.Down, "refused")) { IsEjected = true };
-    private static readonly Observation Silent = Ready with { SilentFor = Seconds(2) };
+    private static readonly Observation Silent = Ready with { UnresponsiveFor = Seconds(2) };
     private static readonly Observation Witness = Ready with { Tcp = Tcp(quiet: 0.1), LosslessFor = Seconds(60) };
     private static readonly Observation Unplugged = Ready with { Tcp = Tcp(quiet: 1, retransmissions: 2) };
 
@@ -19,7 +23,7 @@ public sealed class HealthPolicyTests
     public void One_good_server_is_reference_enough_while_the_third_is_dead()
     {
         Assert.Equal(Ejection.Outlier, Judge(Silent, Prompt, Dead).Ejection);
-        Assert.Equal(Ejection.Outlier, Judge(Ready with { SilentFor = Seconds(60) }, Prompt, Dead).Ejection);
+        Assert.Equal(Ejection.Outlier, Judge(Ready with { UnresponsiveFor = Seconds(60) }, Prompt, Dead).Ejection);
         Assert.Equal(Ejection.Drained, Judge(Ready with { DrainingFor = Seconds(16) }, Prompt, Dead).Ejection);
         Assert.Equal(Ejection.HostIsGone, Judge(Unplugged, Witness, Dead).Ejection);
         Assert.True(Judge(Silent with { Ping = new(Seconds(1)) }, Prompt, Dead).Pings);
@@ -81,9 +85,9 @@ public sealed class HealthPolicyTests
     [Fact]
     public void While_clients_move_a_slow_heartbeat_causes_no_check_but_a_waiting_client_does()
     {
-        var slow = Ready with { Check = new(Seconds(1)), Heartbeat = (Seconds(0.25), IsPrompt: false) };
+        var slow = Ready with { Check = new(Seconds(1)), Heartbeat = (Seconds(0.25), IsGood: false) };
         var awaited = slow with { IsCheckRequested = true };
-        var policy = new HealthPolicy([slow, awaited, Dead], new(Seconds(1), Seconds(15)), patience: Seconds(6), expectsPauses: false)
+        var policy = new HealthPolicy([slow, awaited, Dead], new(Seconds(1), Seconds(15)), outlierTimeout: Seconds(6), expectsPauses: false)
         {
             AreClientsMoving = true,
         };
@@ -97,7 +101,7 @@ public sealed class HealthPolicyTests
     [InlineData(1, 0.1)]
     public void A_suspect_is_asked_ahead_of_its_turn_only_while_it_answers_pings(int quick, double seconds)
     {
-        var verdict = Judge(Silent with { Ping = new(Seconds(0.5), Quick: quick) }, Prompt);
+        var verdict = Judge(Silent with { Ping = new(Seconds(0.5), QuickInARow: quick) }, Prompt);
 
         Assert.Equal((Seconds(seconds), quick > 0), (verdict.CheckIn, verdict.Pings));
     }
@@ -141,7 +145,9 @@ public sealed class HealthPolicyTests
         );
 
     private static Verdict Judge(Observation server, params Observation[] others) =>
-        new HealthPolicy([server, .. others], new(Seconds(1), Seconds(15)), patience: Seconds(1.5), expectsPauses: false).Judge(server);
+        new HealthPolicy([server, .. others], new(Seconds(1), Seconds(15)), outlierTimeout: Seconds(1.5), expectsPauses: false).Judge(
+            server
+        );
 
     private static TcpInfo Tcp(double quiet, int retransmissions = 0, double roundTrip = 0.001) =>
         new(Seconds(quiet), IsWaiting: retransmissions > 0, retransmissions, Seconds(roundTrip));

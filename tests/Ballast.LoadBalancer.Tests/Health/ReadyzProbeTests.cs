@@ -85,7 +85,7 @@ public sealed class ReadyzProbeTests : IAsyncLifetime
 
         await Task.Delay(TimeSpan.FromSeconds(3.5), _limit.Token);
 
-        Assert.InRange(probe.TcpInfoOf(Address)!.Value.SinceAcknowledgement, TimeSpan.Zero, 2 * HealthPolicy.LongestQuiet);
+        Assert.InRange(probe.TcpInfoOf(Address)!.Value.SinceAcknowledgement, TimeSpan.Zero, 2 * HealthPolicy.MaxKeepAliveGap);
         _mayAnswer.SetResult();
         Assert.Null(await check);
     }

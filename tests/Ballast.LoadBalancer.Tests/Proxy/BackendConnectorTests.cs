@@ -54,7 +54,7 @@ public sealed class BackendConnectorTests
         var pool = new BackendPool(time);
         pool.Start([.. ports.Select(port => new BackendAddress("127.0.0.1", port))], []);
         var connector = ConnectorOf(pool, time);
-        connector.Clients.GoFirst(areAllRestarting: true);
+        connector.Clients.ShouldDeferChecks(areAllRestarting: true);
         early.Start();
 
         using var first = await connector.ConnectAsync([], Cancel);

@@ -152,7 +152,7 @@ public sealed class PageTests : IAsyncDisposable
             time.Advance(Probes.Interval);
             return Volatile.Read(ref asked) > 1;
         });
-        Assert.Equal(answeredBefore ? [Answer.Silent] : [], probes.Answers.Values);
+        Assert.Equal(answeredBefore ? [Answer.None] : [], probes.Answers.Values);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => probing);
 

@@ -88,7 +88,7 @@ internal sealed class SampleDashboard : IAsyncDisposable
     public void Lose(string host)
     {
         foreach (var target in Probes.TargetsOf(Survey).Where(t => t.Host == host))
-            Probes.Answers[(host, target.Name)] = Answer.Silent;
+            Probes.Answers[(host, target.Name)] = Answer.None;
     }
 
     public async Task<Uri> ServeAsync()

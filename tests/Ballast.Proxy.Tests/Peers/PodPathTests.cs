@@ -104,7 +104,7 @@ public sealed class PodPathTests(RoutedLab lab) : LabTest<RoutedLab>(lab), IAsyn
         await Lab.StopAsync();
         Lab.Start(nodes: 1);
 
-        await KnowsAsync("PathIsSilent");
+        await KnowsAsync("PathIsDown");
         Assert.DoesNotContain("IsAvoided", Findings(), StringComparison.Ordinal);
         Assert.Equal("b c", await Lab["a"].ServersAsync(Pair));
         await Lab.StopAsync();

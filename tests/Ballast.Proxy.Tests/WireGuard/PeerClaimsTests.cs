@@ -16,15 +16,15 @@ public sealed class PeerClaimsTests(Lab lab) : LabTest(lab)
 
     [Theory]
     // A new machine answers in the place of a dead one, whose session has not expired yet.
-    [InlineData("192.168.0.2", nameof(PathState.Works), nameof(PathState.Silent), true, "rival")]
+    [InlineData("192.168.0.2", nameof(PathState.Works), nameof(PathState.Down), true, "rival")]
     [InlineData("192.168.0.2", nameof(PathState.Unknown), nameof(PathState.Unknown), false, "rival")]
     [InlineData("192.168.0.3", nameof(PathState.Works), nameof(PathState.Lost), false, "rival")]
     // The rival only says that it is there.
-    [InlineData("192.168.0.2", nameof(PathState.Silent), nameof(PathState.Silent), false, "holder")]
+    [InlineData("192.168.0.2", nameof(PathState.Down), nameof(PathState.Down), false, "holder")]
     [InlineData("192.168.0.2", nameof(PathState.Unknown), nameof(PathState.Works), true, "holder")]
     // The holder works, has its port closed, or has been away for a moment.
     [InlineData("192.168.0.3", nameof(PathState.Works), nameof(PathState.Works), true, "holder")]
-    [InlineData("192.168.0.3", nameof(PathState.Works), nameof(PathState.Silent), false, "holder")]
+    [InlineData("192.168.0.3", nameof(PathState.Works), nameof(PathState.Down), false, "holder")]
     [InlineData("192.168.0.3", nameof(PathState.Works), nameof(PathState.Lost), true, "holder")]
     public async Task An_address_leaves_only_a_node_that_is_gone(
         string rivalAt,

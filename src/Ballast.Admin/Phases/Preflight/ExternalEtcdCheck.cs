@@ -45,9 +45,9 @@ internal sealed class ExternalEtcdCheck : IPreflightCheck
             var status = await etcd.Maintenance.StatusAsync(new Uri(endpoint), cancel);
             return status.Leader == 0 ? "has no leader" : EtcdVersionCheck.Problem(status.Version);
         }
-        catch (Exception silent) when (silent is EtcdException or RpcException)
+        catch (Exception unavailable) when (unavailable is EtcdException or RpcException)
         {
-            return $"does not answer: {silent.Message}";
+            return $"does not answer: {unavailable.Message}";
         }
     }
 }

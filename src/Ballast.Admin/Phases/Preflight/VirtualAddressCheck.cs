@@ -78,9 +78,9 @@ internal sealed class VirtualAddressCheck : IPreflightCheck
             await socket.ConnectAsync(endpoint, cancel).AsTask().WaitAsync(AnswerTimeout, time, cancel);
             return true;
         }
-        catch (Exception silent) when (silent is SocketException or TimeoutException)
+        catch (Exception unavailable) when (unavailable is SocketException or TimeoutException)
         {
-            return silent is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+            return unavailable is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
         }
     }
 }

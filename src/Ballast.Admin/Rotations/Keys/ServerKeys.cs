@@ -5,7 +5,6 @@ using Ballast.Admin.Manifests;
 using Ballast.Admin.Status;
 using Ballast.Client;
 using Ballast.ComponentBase.Waiting;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Admin.Rotations.Keys;
@@ -55,9 +54,9 @@ internal sealed class ServerKeys(IHostSet hostSet, ApiClient api, TimeProvider t
                     Hint = "its log says why. If its files were replaced meanwhile, run the same command with --restart",
                 };
             }
-            catch (Exception silent) when (silent is HttpRequestException or HttpOperationException or IOException or TimeoutException)
+            catch (Exception unavailable) when (unavailable.IsApiFailure)
             {
-                failure = new($"a rotation needs every API server, and that of {host} does not answer: {silent.ApiMessage}")
+                failure = new($"a rotation needs every API server, and that of {host} does not answer: {unavailable.ApiMessage}")
                 {
                     Hint = "bring that host back, or remove it from the cluster; then run the same command again",
                 };

@@ -29,7 +29,7 @@ internal sealed class TokenHolders(ApiClient api)
             ),
             .. Sentence(
                 "These nodes have an older kubelet or upstream's, so their pods may hold up the last stage",
-                await DeafNodesAsync(cancel)
+                await NodesThatCannotRenewAsync(cancel)
             ),
         ];
 
@@ -59,8 +59,8 @@ internal sealed class TokenHolders(ApiClient api)
         List<string> obstacles = [];
         if (refusals.Count > 0)
             obstacles.Add($"{NodeProblems.Some([.. refusals.Select(r => r.Pod)])} cannot be annotated: {refusals[0].Why}");
-        if ((await DeafNodesAsync(cancel)).Intersect(pods.Select(pod => pod.Spec.NodeName)).ToList() is [_, ..] deaf)
-            obstacles.Add($"the kubelet of {NodeProblems.Some(deaf)} is too old to renew tokens on request, or is not Ballast's");
+        if ((await NodesThatCannotRenewAsync(cancel)).Intersect(pods.Select(pod => pod.Spec.NodeName)).ToList() is [_, ..] unable)
+            obstacles.Add($"the kubelet of {NodeProblems.Some(unable)} is too old to renew tokens on request, or is not Ballast's");
         return obstacles;
     }
 
@@ -70,7 +70,7 @@ internal sealed class TokenHolders(ApiClient api)
         && (pod.Spec.Volumes ?? []).SelectMany(volume => volume.Projected?.Sources ?? []).Any(s => s.ServiceAccountToken is not null);
 
     /// <summary>A Node does not name its build of Ballast, but the static pods that are upgraded with its kubelet do.</summary>
-    private async Task<IEnumerable<string>> DeafNodesAsync(CancellationToken cancel)
+    private async Task<IEnumerable<string>> NodesThatCannotRenewAsync(CancellationToken cancel)
     {
         var current =
             from pod in (await api.Resources<V1Pod>().ListAsync(new("kube-system"), cancel)).Items

@@ -18,7 +18,7 @@ internal sealed class FailSafe(RecoveryRules rules, IResourceCatalog catalog, Ti
 
     private static readonly TimeSpan EventInterval = TimeSpan.FromMinutes(5);
 
-    private readonly ConditionalWeakTable<Webhook, WebhookSilence> _silences = [];
+    private readonly ConditionalWeakTable<Webhook, WebhookOutage> _outages = [];
     private readonly LeaseBudget _leases = new(time);
     private readonly ConditionalWeakTable<Webhook, StrongBox<long>> _reported = [];
     private readonly Channel<(Webhook, string)> _bypassed = Channel.CreateBounded<(Webhook, string)>(100);
@@ -28,19 +28,19 @@ internal sealed class FailSafe(RecoveryRules rules, IResourceCatalog catalog, Ti
 
     public async Task<WebhookVerdict> GuardAsync(Webhook webhook, AdmissionRequest request, Review review, CancellationToken cancel)
     {
-        var silence = _silences.GetValue(webhook, _ => new(time));
+        var outage = _outages.GetValue(webhook, _ => new(time));
         var isRecovery = await rules.CoverAsync(request, webhook, cancel);
         if (!isRecovery)
             return await CallAsync(cancel);
-        if (silence.Reason is { } reason)
+        if (outage.Reason is { } reason)
         {
-            if (webhook.FailsOpen && silence.TryProbe())
+            if (webhook.FailsOpen && outage.TryProbe())
                 _ = FinishAsync(webhook, CallAsync(CancellationToken.None));
             return Bypass(webhook, request, reason);
         }
         try
         {
-            // The client may give up before the webhook's timeout, and only that tells a slow webhook from a silent one.
+            // The client may give up before the webhook's timeout, and only that tells a slow webhook from a dead one.
             return await (webhook.FailsOpen ? WaitAsync(webhook, request, CallAsync(CancellationToken.None), cancel) : CallAsync(cancel));
         }
         catch (WebhookException failure) when (failure.IsUnreachable)
@@ -55,12 +55,12 @@ internal sealed class FailSafe(RecoveryRules rules, IResourceCatalog catalog, Ti
             try
             {
                 var verdict = await review(isRecovery ? ConnectWithin : null, token);
-                silence.Answered();
+                outage.Answered();
                 return verdict;
             }
             catch (WebhookException failure) when (isRecovery && failure.IsTimeout && (failure.IsUnreachable || webhook.FailsOpen))
             {
-                silence.TimedOut(failure.IsUnreachable ? time.GetTimestamp() : started, failure.Message);
+                outage.TimedOut(failure.IsUnreachable ? time.GetTimestamp() : started, failure.Message);
                 throw;
             }
         }

@@ -7,6 +7,10 @@ namespace Ballast.ApiServer.Storage.Caching;
 /// One watch on a cache: the initial state, then queued events. The queue is bounded. When it fills up the watch is closed, without
 /// affecting other watchers.
 /// </summary>
+/// <param name="query">What it watches.</param>
+/// <param name="version">It reports the changes after this revision.</param>
+/// <param name="initial">The objects at that revision, if the watch begins with them.</param>
+/// <param name="backlog">The changes that the cache has had since, if the watch begins in the past.</param>
 internal sealed class CacheWatcher(WatchQuery query, long version, Snapshot.Range? initial, IReadOnlyList<Change> backlog)
 {
     public const int MostQueued = 4096;
@@ -34,10 +38,10 @@ internal sealed class CacheWatcher(WatchQuery query, long version, Snapshot.Rang
 
     /// <summary>Ends the watch after what is queued. Only the first call counts.</summary>
     /// <param name="reason">Null for no error.</param>
-    /// <param name="complete">All changes up to this revision were queued; 0 if that is not known.</param>
-    public void End(StorageException? reason, long complete = 0)
+    /// <param name="queuedUpTo">All changes up to this revision were queued; 0 if that is not known.</param>
+    public void End(StorageException? reason, long queuedUpTo = 0)
     {
-        _ending ??= new(reason, complete);
+        _ending ??= new(reason, queuedUpTo);
         _queue.Writer.TryComplete();
     }
 
@@ -66,25 +70,44 @@ internal sealed class CacheWatcher(WatchQuery query, long version, Snapshot.Rang
             while (_queue.Reader.TryRead(out var delivery))
             {
                 reached = Math.Max(reached, delivery.Version);
-                // Skip events at or before the start revision, which may have been ahead of the cache.
-                if (delivery.Change is null && delivery.Version >= version)
-                    yield return new WatchEvent(WatchEventType.Bookmark, null, delivery.Version);
-                else if (delivery.Change is not null && delivery.Version > version && delivery.Change.TryProject(query, out var seen))
-                    yield return seen;
+                if (TryDeliver(delivery, out var watchEvent))
+                    yield return watchEvent;
             }
             _isWaiting = true;
         }
-        // Without it, the client of a quiet resource resumes from an old revision, which a younger server does not have.
-        if (query.Bookmarks && _ending!.Complete >= reached)
-            yield return new WatchEvent(WatchEventType.Bookmark, null, _ending.Complete);
-        if (_ending!.Reason is { } reason)
-            throw reason;
+
+        // A last bookmark. Without it, the client of a quiet resource would resume from an old revision, and get 410 from a server that
+        // has started since.
+        var ending = _ending!;
+        if (query.Bookmarks && ending.QueuedUpTo >= reached)
+            yield return new WatchEvent(WatchEventType.Bookmark, null, ending.QueuedUpTo);
+        if (ending.Reason is not null)
+            throw ending.Reason;
     }
 
-    private bool IsWatched(string key) =>
-        Prefix.EndsWith('/') || Prefix.Length == 0 ? key.StartsWith(Prefix, StringComparison.Ordinal) : key == Prefix;
+    /// <summary>
+    /// A client may come from a server that is ahead of this one. If it watches from 105 while our cache is at 100, it has already seen
+    /// the changes up to 105 that are yet to be queued, and a bookmark before 105 would take it back.
+    /// </summary>
+    private bool TryDeliver(Delivery delivery, out WatchEvent watchEvent)
+    {
+        if (delivery.Change is null)
+        {
+            watchEvent = new WatchEvent(WatchEventType.Bookmark, null, delivery.Version);
+            return delivery.Version >= version;
+        }
+        watchEvent = default;
+        return delivery.Version > version && delivery.Change.TryProject(query, out watchEvent);
+    }
 
+    private bool IsWatched(string key)
+    {
+        var isOfOneObject = Prefix.Length > 0 && !Prefix.EndsWith('/');
+        return isOfOneObject ? key == Prefix : key.StartsWith(Prefix, StringComparison.Ordinal);
+    }
+
+    /// <summary>A change, or a bookmark if that is null.</summary>
     private readonly record struct Delivery(Change? Change, long Version);
 
-    private sealed record Ending(StorageException? Reason, long Complete);
+    private sealed record Ending(StorageException? Reason, long QueuedUpTo);
 }

@@ -45,88 +45,106 @@ internal sealed class CachedObjectStore(
 
     public async Task<StoredObject?> GetAsync(string key, ReadConsistency consistency, CancellationToken cancel)
     {
-        if (!cache.Current.IsFilled || (consistency == ReadConsistency.Linearizable && !await CatchUpAsync(GetTimeout, cancel)))
+        if (!cache.Current.IsFilled)
             return await etcd.GetAsync(key, consistency, cancel);
+        if (consistency == ReadConsistency.Linearizable && !await CatchUpAsync(GetTimeout, cancel))
+            return await etcd.GetAsync(key, consistency, cancel);
+
+        // The cache may have been restarted during the wait.
         var state = cache.Current;
-        return state.IsFilled ? state.Objects.Find(key) : await etcd.GetAsync(key, consistency, cancel);
+        if (!state.IsFilled)
+            return await etcd.GetAsync(key, consistency, cancel);
+        return state.Objects.Find(key);
     }
 
     public (int Count, int AverageBytes) Estimate(string prefix)
     {
         const int Samples = 32;
         var range = cache.Current.Objects.Under(prefix);
-        return range.Count is > 0 and var count ? (count, (int)range.Take(Math.Min(count, Samples)).Average(o => o.Json.Length)) : default;
+        var count = range.Count;
+        if (count == 0)
+            return (0, 0);
+        var sample = range.Take(Math.Min(count, Samples));
+        return (count, (int)sample.Average(stored => stored.Json.Length));
     }
 
     public async Task<ObjectList> ListAsync(ListQuery query, CancellationToken cancel)
     {
         if (!cache.Current.IsFilled)
             return await etcd.ListAsync(query, cancel);
-        if (query.ExactVersion is null && query.Consistency == ReadConsistency.Linearizable && !await CatchUpAsync(MaxWait, cancel))
+        var needsNewest = query.ExactVersion is null && query.Consistency == ReadConsistency.Linearizable;
+        if (needsNewest && !await CatchUpAsync(MaxWait, cancel))
             return await etcd.ListAsync(query, cancel);
         if (query.MinimumVersion > 0 && !await feed.WaitAsync(query.MinimumVersion, MaxWait, cancel))
             throw EtcdObjectStore.TooLarge(query.MinimumVersion, feed.Revision);
 
-        // The feed's revision first: a state that is not newer is the state at that revision.
-        var seen = feed.Revision;
+        // The order of these two reads matters. If the feed is at 900, and after that the state's last change is still 40, then the state
+        // holds for every revision from 40 to 900. The other way round, a change could come in between, and be missing from the list.
+        var feedRevision = feed.Revision;
         var state = cache.CurrentOn(query.NodeName);
-        var version = Math.Max(seen, state.Version);
-        if (!state.IsFilled || (query.ExactVersion is { } exact && (exact < state.Version || exact > version)))
+        if (!state.IsFilled)
             return await etcd.ListAsync(query, cancel);
-        return List(state.Objects, query, query.ExactVersion ?? version, cancel);
+
+        var validFrom = state.Version;
+        var validUntil = Math.Max(feedRevision, state.Version);
+        var version = query.ExactVersion ?? validUntil;
+        if (version < validFrom || version > validUntil)
+            return await etcd.ListAsync(query, cancel);
+
+        var range = state.Objects.Under(query.Prefix, query.StartKey);
+        if (query.Predicate is null)
+            return ListAll(range, query.Limit, version);
+        return ListMatching(range, query.Predicate, query.Limit, version, cancel);
     }
 
-    private ObjectList List(Snapshot objects, ListQuery query, long version, CancellationToken cancel)
+    private ObjectList ListAll(Snapshot.Range range, int limit, long version)
     {
-        var range = objects.Under(query.Prefix, query.StartKey);
-        if (query.Predicate is null)
-        {
-            var count = range.Count;
-            var page = range.Take(query.Limit == 0 ? count : Math.Min(query.Limit, count));
-            return metrics.Lists.Served(
-                new(page, version, page.Length < count ? page[^1].Key + '\0' : null, count - page.Length),
-                page.Length
-            );
-        }
-        var matching = new List<StoredObject>();
-        var next = (string?)null;
-        var read = 0;
-        foreach (var found in range.Each())
+        var count = range.Count;
+        var page = range.Take(limit == 0 ? count : Math.Min(limit, count));
+        var remaining = count - page.Length;
+        var nextKey = remaining > 0 ? KeyAfter(page[^1]) : null;
+        return metrics.Lists.Served(new ObjectList(page, version, nextKey, remaining), page.Length);
+    }
+
+    private ObjectList ListMatching(
+        Snapshot.Range range,
+        Func<StoredObject, bool> matches,
+        int limit,
+        long version,
+        CancellationToken cancel
+    )
+    {
+        var page = new List<StoredObject>();
+        string? nextKey = null;
+        var examined = 0;
+        foreach (var stored in range.Each())
         {
             cancel.ThrowIfCancellationRequested();
-            if (query.Limit > 0 && matching.Count == query.Limit)
+            if (limit > 0 && page.Count == limit)
             {
-                next = matching[^1].Key + '\0';
+                nextKey = KeyAfter(page[^1]);
                 break;
             }
-            read++;
-            if (query.Predicate(found))
-                matching.Add(found);
+            examined++;
+            if (matches(stored))
+                page.Add(stored);
         }
-        return metrics.Lists.Served(new(matching, version, next, null), read);
+        return metrics.Lists.Served(new ObjectList(page, version, nextKey, null), examined);
     }
+
+    /// <summary>The smallest key that sorts after this object's: where the next page begins.</summary>
+    private static string KeyAfter(StoredObject stored) => stored.Key + '\0';
 
     public async IAsyncEnumerable<WatchEvent> WatchAsync(WatchQuery query, [EnumeratorCancellation] CancellationToken cancel)
     {
         if (query.SinceVersion is null)
-        {
-            var least = query.MinimumVersion;
-            if (query.Consistency == ReadConsistency.Linearizable)
-                least = Math.Max(least, await CurrentRevisionAsync(cancel));
-            if (!await feed.WaitAsync(least, MaxWait, cancel))
-                throw EtcdObjectStore.TooLarge(least, feed.Revision);
-        }
-        CacheWatcher? watcher;
-        do
-        {
-            await cache.Filled.WaitAsync(cancel);
-            if (query.SinceVersion is { } since)
-                await earlier.FetchAsync(cache, since, cancel);
-        } while ((watcher = cache.Subscribe(query, feed.Revision)) is null);
-        if (query.Follower is { } follower)
-            feed.Followers.Set(follower, watcher);
-        using var last = query.BookmarkAfter is { } after
-            ? time.CreateTimer(_ => cache.Bookmark(watcher, feed.Revision), null, after, Timeout.InfiniteTimeSpan)
+            await AwaitInitialStateAsync(query, cancel);
+        var watcher = await SubscribeAsync(query, cancel);
+        if (query.Follower is not null)
+            feed.Followers.Set(query.Follower, watcher);
+
+        using var bookmarkTimer = query.BookmarkAfter is { } delay
+            ? time.CreateTimer(_ => cache.Bookmark(watcher, feed.Revision), null, delay, Timeout.InfiniteTimeSpan)
             : null;
         using var finish = query.Finish.UnsafeRegister(_ => cache.Finish(watcher, feed.Revision), null);
         try
@@ -137,6 +155,31 @@ internal sealed class CachedObjectStore(
         finally
         {
             cache.Unsubscribe(watcher);
+        }
+    }
+
+    /// <summary>A watch without a version begins with all objects, which must be as new as a list with the same query.</summary>
+    private async Task AwaitInitialStateAsync(WatchQuery query, CancellationToken cancel)
+    {
+        var required = query.MinimumVersion;
+        if (query.Consistency == ReadConsistency.Linearizable)
+            required = Math.Max(required, await CurrentRevisionAsync(cancel));
+        if (!await feed.WaitAsync(required, MaxWait, cancel))
+            throw EtcdObjectStore.TooLarge(required, feed.Revision);
+    }
+
+    private async Task<CacheWatcher> SubscribeAsync(WatchQuery query, CancellationToken cancel)
+    {
+        while (true)
+        {
+            await cache.Filled.WaitAsync(cancel);
+            if (query.SinceVersion is { } since)
+                await earlier.FetchAsync(cache, since, cancel);
+
+            // Null if the cache has been restarted meanwhile.
+            var watcher = cache.Subscribe(query, feed.Revision);
+            if (watcher is not null)
+                return watcher;
         }
     }
 

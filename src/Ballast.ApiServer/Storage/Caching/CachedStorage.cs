@@ -60,7 +60,7 @@ public sealed partial class CachedStorage : IStorage
         _leases = new SharedLeases(etcd.Leases, time);
         _feed = new WatchFeed(etcd.KeyValues, etcd.Watches, time, logs.CreateLogger<WatchFeed>())
         {
-            NeedsFilling = (cache, epoch) => _ = FillAsync(cache, epoch),
+            NeedsFilling = (cache, generation) => _ = FillAsync(cache, generation),
         };
         _probe = new(etcd.KeyValues.CurrentRevisionAsync, time);
         _currentRevision = new SharedRead<long>(ReadCurrentRevisionAsync, time);
@@ -93,7 +93,7 @@ public sealed partial class CachedStorage : IStorage
     internal Freshness Freshness { get; }
 
     /// <summary>For how long <see cref="ProbeAsync"/> has had no answer from etcd.</summary>
-    internal TimeSpan Silence => _probe.Silence;
+    internal TimeSpan UnavailableFor => _probe.UnavailableFor;
 
     /// <inheritdoc cref="EtcdProbe.HasJustAnswered"/>
     internal bool HasJustAnswered => _probe.HasJustAnswered;
@@ -125,7 +125,10 @@ public sealed partial class CachedStorage : IStorage
         lock (_gate)
         {
             if (prefix == UncachedObjectStore.Prefix)
-                return _events ??= OpenUncached(prefix, resource);
+            {
+                _events ??= OpenUncached(prefix, resource);
+                return _events;
+            }
             if (_resources.TryGetValue(prefix, out var open))
                 return open.Store;
             var codec = new ValueCodec($"{_root}{prefix}/", resource, _format);
@@ -133,10 +136,10 @@ public sealed partial class CachedStorage : IStorage
             var cache = new ResourceCache(codec, metrics, _time);
             var writer = new EtcdWriter(_etcd.KeyValues, _epoch, _root, codec, resource, _metrics, new CachedHistory(cache, _feed));
             var etcd = new EtcdObjectStore(_etcd, writer, _leases, codec, resource, _metrics, _time);
-            open = new Resource(etcd, writer, cache, new CachedObjectStore(etcd, cache, _feed, _earlier, _currentRevision, metrics, _time));
-            _resources.Add(prefix, open);
+            var store = new CachedObjectStore(etcd, cache, _feed, _earlier, _currentRevision, metrics, _time);
+            _resources.Add(prefix, new Resource(etcd, writer, cache, store));
             _feed.Add(cache);
-            return open.Store;
+            return store;
         }
     }
 
@@ -184,7 +187,8 @@ public sealed partial class CachedStorage : IStorage
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(SizeTimeout);
         var counting = CountEventsAsync(timeout.Token);
-        if ((await Task.WhenAll(_etcd.Endpoints.Select(SizeOfAsync))).Max() is { } bytes)
+        var sizes = await Task.WhenAll(_etcd.Endpoints.Select(SizeOfAsync));
+        if (sizes.Max() is { } bytes)
             _metrics.SetDatabaseSize(bytes);
         await counting;
 
@@ -194,7 +198,7 @@ public sealed partial class CachedStorage : IStorage
             {
                 return (await _etcd.Maintenance.StatusAsync(member, timeout.Token)).DatabaseSize;
             }
-            catch (Exception silent) when (silent is EtcdException or OperationCanceledException)
+            catch (Exception unavailable) when (unavailable is EtcdException or OperationCanceledException)
             {
                 return null; // The other metrics matter most while etcd is down.
             }
@@ -207,12 +211,14 @@ public sealed partial class CachedStorage : IStorage
             return [.. _resources.Values.Select(resource => resource.Cache)];
     }
 
+    /// <summary>Waits until the caches, and this server's own readers of them, have all that was written before the call.</summary>
     internal async Task<bool> TryCatchUpAsync()
     {
         try
         {
             var stop = _background.Stopping;
-            if (!await _feed.WaitAsync(await _currentRevision.AskAsync(stop), CatchUpTimeout, stop))
+            var revision = await _currentRevision.AskAsync(stop);
+            if (!await _feed.WaitAsync(revision, CatchUpTimeout, stop))
                 return false;
             await _feed.Followers.CatchUpAsync(stop);
             return true;
@@ -239,20 +245,23 @@ public sealed partial class CachedStorage : IStorage
         }
     }
 
-    /// <summary>Lists until one list can join the feed where it is.</summary>
-    private async Task FillAsync(ResourceCache cache, object epoch)
+    /// <summary>Lists the resource for its cache, until a list succeeds or the resource is closed.</summary>
+    private async Task FillAsync(ResourceCache cache, CacheGeneration generation)
     {
         try
         {
-            await Task.Yield(); // the feed holds its gate
+            await Task.Yield(); // The feed calls this while it holds its lock.
             while (StoreOf(cache) is { } store)
             {
                 try
                 {
-                    cache.BeginList(epoch);
-                    cache.TryJoin(await store.ListAsync(new ListQuery(""), _background.Stopping), epoch);
+                    cache.BeginList(generation);
+                    var list = await store.ListAsync(new ListQuery(""), _background.Stopping);
+
+                    // This fails if a new generation has begun meanwhile, but then another call of this method is under way.
+                    cache.TryFill(list, generation);
                     cache.ListFailure = null;
-                    return; // joined, or restarted since: then another fill is under way
+                    return;
                 }
                 catch (StorageException e)
                 {
@@ -264,7 +273,7 @@ public sealed partial class CachedStorage : IStorage
         }
         catch (OperationCanceledException) when (_background.Stopping.IsCancellationRequested)
         {
-            // the storage was disposed
+            // The storage was disposed.
         }
     }
 

@@ -3,10 +3,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Storage.Caching;
 
-/// <summary>
-/// A cache knows the changes since its list. After a restart, every client's watch begins before that, and all of them would list again.
-/// So etcd replays what the waiting watches need, once for all caches. Safe for concurrent use.
-/// </summary>
+/// <summary>Fetches from etcd the changes from before the caches were filled. Safe for concurrent use.</summary>
+/// <remarks>
+/// A server starts, and fills its caches at revision 5,000. The clients that come to it have last seen revision 4,900, or thereabouts.
+/// The caches know no change before 5,000, so every client would get 410, and list again. Instead, those watches wait while etcd replays
+/// the revisions from 3,900 to 5,000, once for all caches and all clients.
+/// </remarks>
 internal sealed partial class EarlierChanges(
     IWatches watches,
     WatchFeed feed,
@@ -16,17 +18,17 @@ internal sealed partial class EarlierChanges(
 )
 {
     /// <summary>
-    /// Back from etcd's current revision: over a minute at 300 writes a second. etcd sends 1,000 revisions at a time, and reads all up to
-    /// the current one for each such batch. So its work grows with the square of this.
+    /// How far back from the current revision a replay may begin: over a minute at 300 writes a second. etcd sends 1,000 revisions at a
+    /// time, and reads all up to the current one for each such batch. So its work grows with the square of this.
     /// </summary>
     public const int MostRevisions = 20_000;
 
     private const long MostBytesOfBatch = 64 << 20;
 
-    // The watches that are yet to come have had their last bookmarks a moment earlier or later.
+    // A replay begins this much before the oldest waiting watch, because more clients will come that are a little further behind.
     private const int Margin = 1000;
 
-    // In the life of a server: for an even older watch, or a custom resource's late cache. The last one goes back all the way.
+    // In the life of a server. A further replay is needed for a still older watch, or for a custom resource whose cache was filled later.
     private const int MostReplays = 4;
 
     // A cache that cannot be filled must not hold up the others.
@@ -43,18 +45,35 @@ internal sealed partial class EarlierChanges(
     /// <summary>Completes when the cache has all changes after <paramref name="since"/>, or will not get them.</summary>
     public async Task FetchAsync(ResourceCache cache, long since, CancellationToken cancel)
     {
-        while (since < cache.WithoutHistory?.Version && since >= feed.Revision - MostRevisions && Replay(since) is { } replay)
+        while (CanBeFetched(cache, since))
+        {
+            var replay = JoinOrStartReplay(since);
+            if (replay is null)
+                return;
             await replay.WaitAsync(cancel);
+        }
     }
 
-    private Task? Replay(long since)
+    private bool CanBeFetched(ResourceCache cache, long since)
+    {
+        var start = cache.HistoryStart;
+        return start is not null && since < start.Version && since >= feed.Revision - MostRevisions;
+    }
+
+    /// <returns>Null if the server has used up its replays.</returns>
+    private Task? JoinOrStartReplay(long since)
     {
         lock (_gate)
         {
             _oldestAsked = Math.Min(_oldestAsked, since);
             if (!_replay.IsCompleted)
                 return _replay;
-            return _replays++ < MostReplays ? _replay = Task.Run(ReplayAsync, CancellationToken.None) : null;
+            if (_replays == MostReplays)
+                return null;
+
+            _replays++;
+            _replay = Task.Run(ReplayAsync, CancellationToken.None);
+            return _replay;
         }
     }
 
@@ -62,30 +81,41 @@ internal sealed partial class EarlierChanges(
     {
         var filling = Task.WhenAll(feed.Caches.Select(cache => cache.Filled));
         await filling.WaitAsync(WaitForCaches, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var after = Start();
+
+        var after = ChooseStartRevision();
         Dictionary<ResourceCache, History> histories = [];
         foreach (var cache in feed.Caches)
         {
-            if (cache.WithoutHistory is { } list && list.Version > after)
-                histories[cache] = new(list, new(time));
+            var start = cache.HistoryStart;
+            if (start is not null && start.Version > after)
+                histories[cache] = new History(start, new EventWindow(time));
         }
-        var isComplete = histories.Count > 0 && await TryReadAsync(histories, after);
-        foreach (var (cache, (list, changes)) in histories)
-            cache.Prepend(list, isComplete ? changes : null, mayGetMore: changes.Floor == after);
+        if (histories.Count == 0)
+            return;
+
+        var isComplete = await TryReadAsync(histories, after);
+        foreach (var (cache, history) in histories)
+        {
+            var changes = isComplete ? history.Changes : null;
+            cache.Prepend(history.Start, changes, mayGetMore: history.Changes.Floor == after);
+        }
     }
 
-    private long Start()
+    private long ChooseStartRevision()
     {
         var earliest = Math.Max(1, feed.Revision - MostRevisions);
         lock (_gate)
-            return _replays < MostReplays ? Math.Max(earliest, _oldestAsked - Margin) : earliest;
+        {
+            var isLastReplay = _replays == MostReplays;
+            return isLastReplay ? earliest : Math.Max(earliest, _oldestAsked - Margin);
+        }
     }
 
     private async Task<bool> TryReadAsync(Dictionary<ResourceCache, History> histories, long after)
     {
         using var deadline = new CancellationTokenSource(Timeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
-        var until = histories.Values.Max(history => history.List.Version);
+        var until = histories.Values.Max(history => history.Start.Version);
         try
         {
             while (after < until)
@@ -98,7 +128,7 @@ internal sealed partial class EarlierChanges(
                 }
                 catch (EtcdException e) when (e.Error == EtcdError.Compacted && e.CompactRevision > after)
                 {
-                    after = e.CompactRevision;
+                    after = e.CompactRevision; // Take what etcd still has.
                 }
             }
         }
@@ -115,17 +145,22 @@ internal sealed partial class EarlierChanges(
     /// </remarks>
     private async Task ReadAsync(Dictionary<ResourceCache, History> histories, long after, long until, CancellationToken cancel)
     {
-        StartAfter(after);
+        var lastSeen = after;
+        DiscardUpTo(after);
         await foreach (var batch in watches.ReplayAsync(after + 1, MostBytesOfBatch, cancel))
         {
             foreach (var e in batch.Events)
             {
                 var revision = e.KeyValue.ModRevision;
-                if (revision > after + 1)
-                    StartAfter(revision - 1);
-                after = revision;
-                if (feed.CacheOf(e) is not { } cache || !histories.TryGetValue(cache, out var history) || revision > history.List.Version)
+                if (revision > lastSeen + 1)
+                    DiscardUpTo(revision - 1); // What lies before a gap is of no use.
+                lastSeen = revision;
+
+                var cache = feed.CacheOf(e);
+                if (cache is null || !histories.TryGetValue(cache, out var history))
                     continue;
+                if (revision > history.Start.Version)
+                    continue; // The cache has this change itself.
                 if (!await TryAddAsync(history, cache.Codec, e, cancel))
                     history.Changes.Restart(revision);
             }
@@ -133,17 +168,18 @@ internal sealed partial class EarlierChanges(
                 return;
         }
 
-        void StartAfter(long revision)
+        void DiscardUpTo(long revision)
         {
             foreach (var history in histories.Values)
                 history.Changes.Restart(revision);
         }
     }
 
-    /// <summary>False for a gap: etcd has just compacted the value before, or one of the two cannot be read.</summary>
+    /// <summary>False for a gap: etcd has just compacted the previous value, or the new or previous value cannot be decoded.</summary>
     private async ValueTask<bool> TryAddAsync(History history, ValueCodec codec, EtcdEvent e, CancellationToken cancel)
     {
-        if (e.Previous is null && (e.IsDelete || e.KeyValue.CreateRevision != e.KeyValue.ModRevision))
+        var isCreation = !e.IsDelete && e.KeyValue.CreateRevision == e.KeyValue.ModRevision;
+        if (!isCreation && e.Previous is null)
             return false;
         try
         {
@@ -152,7 +188,7 @@ internal sealed partial class EarlierChanges(
                 previous = e.Previous is null ? null : await codec.DecodeAsync(e.Previous, cancel);
             var now = e.IsDelete ? previous!.AtVersion(e.KeyValue.ModRevision) : await codec.DecodeAsync(e.KeyValue, cancel);
             history.Newest[e.KeyValue.Key] = now;
-            history.Changes.Add(new(now, previous, e.IsDelete), history.List.IsByNode);
+            history.Changes.Add(new Change(now, previous, e.IsDelete), history.Start.IsByNode);
             return true;
         }
         catch (StorageException failure) when (failure.Error == StorageError.Corrupt)
@@ -162,7 +198,7 @@ internal sealed partial class EarlierChanges(
         }
     }
 
-    private sealed record History(ResourceCache.Listing List, EventWindow Changes)
+    private sealed record History(ResourceCache.HistoryMark Start, EventWindow Changes)
     {
         /// <summary>By key, so that a change shares its previous object with the change before.</summary>
         public Dictionary<string, StoredObject> Newest { get; } = [];

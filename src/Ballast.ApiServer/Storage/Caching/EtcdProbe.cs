@@ -14,10 +14,11 @@ internal sealed class EtcdProbe(Func<CancellationToken, Task> read, TimeProvider
     private readonly Lock _lock = new(); // Guards the fields below.
     private long? _unansweredSince;
     private long? _answeredAt;
-    private (long AskedAt, Task<string?> Failure)? _last;
+    private Task<string?>? _lastRead;
+    private long _lastReadAt;
 
-    /// <summary>For how long it has been asked in vain; zero since an answer.</summary>
-    public TimeSpan Silence
+    /// <summary>How long etcd has left our reads unanswered. Zero if it has answered the last one.</summary>
+    public TimeSpan UnavailableFor
     {
         get
         {
@@ -36,17 +37,18 @@ internal sealed class EtcdProbe(Func<CancellationToken, Task> read, TimeProvider
         }
     }
 
-    /// <summary>Null if it does, else why not.</summary>
+    /// <summary>Null if etcd answers, and otherwise the reason.</summary>
     public Task<string?> AskAsync(CancellationToken cancel)
     {
         lock (_lock)
         {
-            if (_last is not { } last || time.GetElapsedTime(last.AskedAt) >= Validity || HasFailed(last.Failure))
+            if (_lastRead is null || time.GetElapsedTime(_lastReadAt) >= Validity || HasFailed(_lastRead))
             {
                 _unansweredSince ??= time.GetTimestamp();
-                _last = last = (time.GetTimestamp(), ReadAsync());
+                _lastReadAt = time.GetTimestamp();
+                _lastRead = ReadAsync();
             }
-            return last.Failure.WaitAsync(cancel);
+            return _lastRead.WaitAsync(cancel);
         }
     }
 

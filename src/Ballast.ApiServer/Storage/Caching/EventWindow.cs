@@ -1,8 +1,8 @@
 namespace Ballast.ApiServer.Storage.Caching;
 
 /// <summary>
-/// The last changes of one resource, for watches that start in the past. Holds the last <see cref="Kept"/>, but never fewer than
-/// <see cref="Fewest"/>, and beyond those never more than <see cref="MostBytes"/>. Guarded by its owner.
+/// The last changes of one resource, in a ring buffer, for watches that start in the past. Changes beyond the last 100 are dropped
+/// after 75 s, or when all together take more than 12 MiB. A revision is always dropped whole. Guarded by its owner.
 /// </summary>
 internal sealed class EventWindow(TimeProvider time)
 {
@@ -20,7 +20,7 @@ internal sealed class EventWindow(TimeProvider time)
 
     public int Capacity => _ring.Length;
 
-    /// <summary>Empty, from <paramref name="floor"/> on.</summary>
+    /// <summary>Drops all changes. The next to be added is the first after <paramref name="floor"/>.</summary>
     public void Restart(long floor)
     {
         _ring = new Entry[Fewest];
@@ -38,14 +38,15 @@ internal sealed class EventWindow(TimeProvider time)
         DropOld(now, keep: Fewest - 1);
         if (_count == _ring.Length)
             Resize(_ring.Length * 2);
-        _ring[(_first + _count) % _ring.Length] = byNode
-            ? new(change, now, HashOf(change.Object.NodeName), HashOf(change.Previous?.NodeName))
-            : new(change, now);
+        var entry = new Entry(change, now);
+        if (byNode)
+            entry = entry with { Node = HashOf(change.Object.NodeName), NodeBefore = HashOf(change.Previous?.NodeName) };
+        _ring[(_first + _count) % _ring.Length] = entry;
         _count++;
         _bytes += change.Object.Json.Length;
     }
 
-    /// <summary>For a resource that no longer changes, which would keep what its last burst left.</summary>
+    /// <summary>Drops old changes. Otherwise only <see cref="Add"/> does, so a resource that has gone quiet would keep them.</summary>
     public void Expire()
     {
         DropOld(time.GetTimestamp(), keep: Fewest);
@@ -57,8 +58,22 @@ internal sealed class EventWindow(TimeProvider time)
     /// <remarks>With a node, those of other nodes are left out, unless their names have the same hash.</remarks>
     public List<Change> After(long version, string? node = null)
     {
-        int low = 0,
-            high = _count;
+        var first = IndexOfFirstAfter(version);
+        var changes = new List<Change>(capacity: node is null ? _count - first : 0);
+        var hash = HashOf(node);
+        for (var i = first; i < _count; i++)
+        {
+            var entry = At(i);
+            if (node is null || entry.Node == hash || entry.NodeBefore == hash)
+                changes.Add(entry.Change);
+        }
+        return changes;
+    }
+
+    private int IndexOfFirstAfter(long version)
+    {
+        var low = 0;
+        var high = _count;
         while (low < high)
         {
             var middle = (low + high) / 2;
@@ -67,15 +82,7 @@ internal sealed class EventWindow(TimeProvider time)
             else
                 high = middle;
         }
-        var changes = new List<Change>(node is null ? _count - low : 0);
-        var hash = HashOf(node);
-        for (var i = low; i < _count; i++)
-        {
-            var entry = At(i);
-            if (node is null || entry.Node == hash || entry.NodeBefore == hash)
-                changes.Add(entry.Change);
-        }
-        return changes;
+        return low;
     }
 
     private static int HashOf(string? node) => node?.GetHashCode(StringComparison.Ordinal) ?? 0;
@@ -110,6 +117,9 @@ internal sealed class EventWindow(TimeProvider time)
         _first = 0;
     }
 
-    /// <remarks>After a server's death, all its nodes search the ring at once. With the hashes, none reads another's pods.</remarks>
+    /// <remarks>
+    /// When a server dies, the kubelets that it served all resume their watches at once. With the hashes of the nodes' names in the ring,
+    /// each finds its own pods' changes without touching the other pods.
+    /// </remarks>
     private readonly record struct Entry(Change Change, long At, int Node = 0, int NodeBefore = 0);
 }

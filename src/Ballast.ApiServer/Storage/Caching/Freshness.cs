@@ -1,9 +1,16 @@
 namespace Ballast.ApiServer.Storage.Caching;
 
-/// <summary>
-/// Limits how old the roles, policies and webhooks may be that a server decides by. After a freeze or a partition, it reaches etcd again
-/// before it has read what changed meanwhile. Checks run ahead of need, and only while there are callers. Safe for concurrent use.
-/// </summary>
+/// <summary>Limits how old the roles, policies and webhooks may be that a server decides by. Safe for concurrent use.</summary>
+/// <remarks>
+/// A server is frozen for a minute, and meanwhile a role is revoked. When it wakes, it can reach etcd, but its caches still have the role.
+/// So each request that needs etcd looks at how long ago the caches were last known to be current:
+/// <code>
+/// under 2 s    it goes on
+/// 2 to 15 s    it starts a check in the background, and goes on
+/// over 15 s    it waits for a check
+/// </code>
+/// Watches and reads from the cache do not, because they must work while etcd has no quorum.
+/// </remarks>
 /// <param name="catchUp">True once everything that was written before its call has been read. It does not throw.</param>
 internal sealed class Freshness(Func<Task<bool>> catchUp, TimeProvider time)
 {
@@ -13,29 +20,39 @@ internal sealed class Freshness(Func<Task<bool>> catchUp, TimeProvider time)
 
     private readonly Lock _gate = new();
     private Task<bool>? _check;
+
+    /// <summary>When the last successful check began.</summary>
     private long _currentAt = time.GetTimestamp();
 
     /// <summary>Waits only if the server is too far behind. False if it cannot catch up.</summary>
     public async ValueTask<bool> EnsureAsync(CancellationToken cancel)
     {
-        // A loop, because a check that began before a freeze proves nothing after it. The age is that at the request's arrival, so that
-        // a check which began later is enough, however long it takes.
+        // The age is counted up to the request's arrival. So a check that began after that is enough, however long it takes.
         var arrived = time.GetTimestamp();
-        while (time.GetElapsedTime(Volatile.Read(ref _currentAt), arrived) is var age && age >= CheckAfter)
+        while (true)
         {
-            var check = RunningCheck();
+            var age = time.GetElapsedTime(Volatile.Read(ref _currentAt), arrived);
+            if (age < CheckAfter)
+                return true;
+
+            var check = JoinOrStartCheck();
             if (age < MaxAge)
-                break;
+                return true;
             if (!await check.WaitAsync(cancel))
                 return false;
+
+            // That check may have begun before the freeze, and then proves nothing. Look at the age again.
         }
-        return true;
     }
 
-    private Task<bool> RunningCheck()
+    private Task<bool> JoinOrStartCheck()
     {
         lock (_gate)
-            return _check = _check is { IsCompleted: false } ? _check : Task.Run(CheckAsync);
+        {
+            if (_check is null || _check.IsCompleted)
+                _check = Task.Run(CheckAsync);
+            return _check;
+        }
     }
 
     private async Task<bool> CheckAsync()

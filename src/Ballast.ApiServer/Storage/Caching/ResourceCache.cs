@@ -2,20 +2,27 @@ using Ballast.Etcd;
 
 namespace Ballast.ApiServer.Storage.Caching;
 
-/// <summary>
-/// One resource in memory: the objects, the last changes, the watchers. It is filled by a list, and from then on the feed applies every
-/// change; changes that come before the list is there are kept until it is. Writes come from the feed alone; only reads by node wait.
-/// </summary>
+/// <summary>One resource in memory: its objects, their last changes, and its watchers.</summary>
+/// <remarks>
+/// A list fills it, and the <see cref="WatchFeed"/> keeps it current. The two run side by side:
+/// <code>
+/// Restart     The feed is at revision 100. The cache is not filled, and reads go to etcd.
+/// BeginList   A list is sent. etcd answers it at revision 102.
+/// Apply       Meanwhile the feed brings 101, 102 and 103, which are buffered.
+/// TryFill     The list arrives. It has 101 and 102 already, so only 103 is applied to it.
+/// </code>
+/// From then on, each change makes a new immutable <see cref="State"/>. Reads take no lock, except those for one node's objects.
+/// </remarks>
 internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metrics, TimeProvider time)
 {
     /// <summary>Guards all below but <see cref="_state"/>, which is only written under it.</summary>
     private readonly Lock _gate = new();
     private readonly Dictionary<Scope, List<CacheWatcher>> _watchers = [];
-    private readonly List<EtcdEvent> _early = [];
+    private readonly List<EtcdEvent> _buffered = [];
     private EventWindow _window = new(time);
-    private Listing? _withoutHistory;
+    private HistoryMark? _historyStart;
     private TaskCompletionSource _filled = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private object? _epoch;
+    private CacheGeneration? _generation;
     private NodeIndex? _index;
 
     private volatile State _state = new(Snapshot.Empty, 0, IsFilled: false);
@@ -28,7 +35,10 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
 
     public ValueCodec Codec => codec;
 
-    /// <summary>The objects as they were from <see cref="State.Version"/> until the feed's revision, if that was read before.</summary>
+    /// <summary>
+    /// The newest objects. To know up to which revision they hold, read the feed's revision first: if that is 900 and the state's version
+    /// is 40, nothing has changed from 40 to 900.
+    /// </summary>
     public State Current => _state;
 
     /// <summary>As <see cref="Current"/>, but it may leave out the objects of other nodes.</summary>
@@ -40,13 +50,17 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
             return _state with { Objects = _index?.Of(node) ?? _state.Objects };
     }
 
-    /// <summary>Where its changes begin, if <see cref="Prepend"/> could still add the changes before that.</summary>
-    public Listing? WithoutHistory
+    /// <summary>Where the kept changes begin, as long as <see cref="Prepend"/> can still add earlier ones. Otherwise null.</summary>
+    public HistoryMark? HistoryStart
     {
         get
         {
             lock (_gate)
-                return _state.IsFilled && _window.Floor == _withoutHistory?.Version ? _withoutHistory : null;
+            {
+                // Once the window has dropped a change, earlier ones would leave a gap.
+                var canExtend = _state.IsFilled && _window.Floor == _historyStart?.Version;
+                return canExtend ? _historyStart : null;
+            }
         }
     }
 
@@ -63,13 +77,13 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         }
     }
 
-    /// <summary>Resets the cache, which may have missed changes. From now on changes are buffered for <see cref="TryJoin"/>.</summary>
-    public void Restart(object epoch)
+    /// <summary>Resets the cache, which may have missed changes. From now on changes are buffered for <see cref="TryFill"/>.</summary>
+    public void Restart(CacheGeneration generation)
     {
         lock (_gate)
         {
-            _epoch = epoch;
-            _early.Clear();
+            _generation = generation;
+            _buffered.Clear();
             if (_state.IsFilled)
             {
                 _state = _state with { IsFilled = false };
@@ -79,52 +93,58 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         }
     }
 
-    /// <summary>Forgets the changes kept so far, which the list will contain. They would pile up while a resource is unreadable.</summary>
-    public void BeginList(object epoch)
+    /// <summary>Drops the buffered changes, which the list will contain. They would pile up while a resource is unreadable.</summary>
+    public void BeginList(CacheGeneration generation)
     {
         lock (_gate)
         {
-            if (_epoch == epoch)
-                _early.Clear();
+            if (_generation == generation)
+                _buffered.Clear();
         }
     }
 
-    /// <summary>Takes up a list that was begun after <see cref="Restart"/>; false where there was another restart since.</summary>
-    public bool TryJoin(ObjectList list, object epoch)
+    /// <summary>Fills the cache from a list that was sent after <see cref="Restart"/>. False if the generation has changed.</summary>
+    public bool TryFill(ObjectList list, CacheGeneration generation)
     {
         var index = NodeIndex.Covers(codec.Resource) ? NodeIndex.TryBuild(list.Objects) : null;
         lock (_gate)
         {
-            if (_epoch != epoch)
+            if (_generation != generation)
                 return false;
             _index = index;
             _window.Restart(list.Version);
-            _withoutHistory = new(list.Version, index is not null);
+            _historyStart = new HistoryMark(list.Version, isByNode: index is not null);
             metrics.Initialized(list.Objects.Count);
             Bytes = list.Objects.Sum(stored => (long)stored.Json.Length);
-            Apply(_early, new State(Snapshot.From(list.Objects), list.Version, IsFilled: true));
-            _early.Clear();
+            Apply(_buffered, new State(Snapshot.From(list.Objects), list.Version, IsFilled: true));
+            _buffered.Clear();
             _filled.TrySetResult();
             return true;
         }
     }
 
-    /// <summary>Lets watches begin before a list, unless the cache has been filled again or has forgotten changes meanwhile.</summary>
-    /// <param name="earlier">The changes up to that list; null if they cannot be had.</param>
-    /// <param name="mayGetMore">They have no gap, so still earlier ones may follow.</param>
-    public void Prepend(Listing list, EventWindow? earlier, bool mayGetMore)
+    /// <summary>
+    /// Puts <see cref="EarlierChanges"/> in front of the kept ones, so that watches can begin earlier. It does nothing if the cache has
+    /// been filled again, or has dropped changes, while they were fetched.
+    /// </summary>
+    /// <param name="start">The <see cref="HistoryStart"/> that they were fetched for.</param>
+    /// <param name="earlier">The changes up to there; null if etcd could not give them.</param>
+    /// <param name="mayGetMore">Whether they go back as far as was asked, so that asking for still earlier ones makes sense.</param>
+    public void Prepend(HistoryMark start, EventWindow? earlier, bool mayGetMore)
     {
         lock (_gate)
         {
-            if (WithoutHistory != list)
+            if (HistoryStart != start)
                 return;
-            _withoutHistory = null;
-            if (earlier is null || earlier.Floor >= list.Version)
+            _historyStart = null;
+            if (earlier is null || earlier.Floor >= start.Version)
                 return;
-            _withoutHistory = mayGetMore ? new(earlier.Floor, list.IsByNode) : null;
-            foreach (var change in _window.After(list.Version))
-                earlier.Add(change, list.IsByNode);
+
+            foreach (var change in _window.After(start.Version))
+                earlier.Add(change, start.IsByNode);
             _window = earlier;
+            if (mayGetMore)
+                _historyStart = new HistoryMark(earlier.Floor, start.IsByNode);
         }
     }
 
@@ -137,11 +157,10 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
             if (_state.IsFilled)
                 Apply(events, _state);
             else
-                _early.AddRange(events);
+                _buffered.AddRange(events);
         }
     }
 
-    // Readers see the new state only once all events are in it.
     private void Apply(IReadOnlyList<EtcdEvent> events, State state)
     {
         var objects = state.Objects;
@@ -149,14 +168,22 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         var changes = new List<Change>(events.Count);
         foreach (var e in events)
         {
-            if (e.KeyValue.ModRevision <= state.Version || ToChange(e, objects) is not { } change)
-                continue; // in the list already
+            if (e.KeyValue.ModRevision <= state.Version)
+                continue; // The list has it already.
+            var change = ToChange(e, objects);
+            if (change is null)
+                continue;
+
             objects = change.IsDelete ? objects.Without(change.Object.Key) : objects.With(change.Object);
+            var newSize = change.IsDelete ? 0 : change.Object.Json.Length;
+            var oldSize = change.Previous?.Json.Length ?? 0;
+            Bytes += newSize - oldSize;
             _index?.Apply(change);
-            Bytes += (change.IsDelete ? 0 : change.Object.Json.Length) - (change.Previous?.Json.Length ?? 0);
             version = change.Version;
             changes.Add(change);
         }
+
+        // Readers see the new state only now that all events are in it.
         _state = new State(objects, version, IsFilled: true);
         foreach (var change in changes)
         {
@@ -166,31 +193,47 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         metrics.Applied(changes.Count, objects.Count, version, _window.Capacity);
     }
 
+    /// <returns>Null for the deletion of an object that the cache does not have.</returns>
     private Change? ToChange(EtcdEvent e, Snapshot objects)
     {
         var key = e.KeyValue.Key[Root.Length..];
         var previous = objects.Find(key);
-        if (!e.IsDelete) // one string for all of an object's versions that are held
-            return new Change(codec.Recent.Share(codec.Decode(previous?.Key ?? key, e.KeyValue)), previous, IsDelete: false);
-        return previous is null ? null : new Change(previous.AtVersion(e.KeyValue.ModRevision), previous, IsDelete: true);
+        if (e.IsDelete)
+        {
+            if (previous is null)
+                return null;
+            return new Change(previous.AtVersion(e.KeyValue.ModRevision), previous, IsDelete: true);
+        }
+
+        // To save memory, all versions of an object share one string for their key.
+        var decoded = codec.Decode(previous?.Key ?? key, e.KeyValue);
+        return new Change(codec.Recent.Share(decoded), previous, IsDelete: false);
     }
 
     /// <summary>Notifies the watchers of the whole resource, of the namespace, of the single object and of its node.</summary>
     private void Dispatch(Change change)
     {
         var key = change.Object.Key;
-        Dispatch(change, new(""));
-        if (key.IndexOf('/') is var slash and > 0)
-            Dispatch(change, new(key[..(slash + 1)]));
-        Dispatch(change, new(key));
+        Dispatch(change, new Scope(Prefix: ""));
+        var namespaceEnd = key.IndexOf('/');
+        if (namespaceEnd > 0)
+            Dispatch(change, new Scope(Prefix: key[..(namespaceEnd + 1)]));
+        Dispatch(change, new Scope(Prefix: key));
+
         if (_index is null)
             return;
-        Dispatch(change, new("", change.Object.NodeName));
-        if (change.Previous?.NodeName is { } before && before != change.Object.NodeName)
-            Dispatch(change, new("", before));
+        var node = change.Object.NodeName;
+        var previousNode = change.Previous?.NodeName;
+        Dispatch(change, new Scope(Prefix: "", node));
+        if (previousNode is not null && previousNode != node)
+            Dispatch(change, new Scope(Prefix: "", previousNode));
     }
 
-    private Scope ScopeOf(WatchQuery query) => new(query.Prefix, _index is not null && query.Prefix.Length == 0 ? query.NodeName : null);
+    private Scope ScopeOf(WatchQuery query)
+    {
+        var isByNode = _index is not null && query.Prefix.Length == 0;
+        return new Scope(query.Prefix, isByNode ? query.NodeName : null);
+    }
 
     private void Dispatch(Change change, Scope scope)
     {
@@ -200,8 +243,10 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         {
             if (watchers[i].TryQueue(change))
                 continue;
+
+            // Waiting for a slow watcher would hold up all others. Its client watches again from where it is.
             var behind = $"the watcher fell more than {CacheWatcher.MostQueued} events behind";
-            watchers[i].End(new StorageException(StorageError.SlowWatcher, behind), complete: change.Version - 1);
+            watchers[i].End(new StorageException(StorageError.SlowWatcher, behind), queuedUpTo: change.Version - 1);
             watchers.RemoveAt(i);
             metrics.WatcherTerminated();
         }
@@ -248,29 +293,48 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
             var state = CurrentOn(query.NodeName);
             if (!state.IsFilled)
                 return null;
-            if (query.SinceVersion is { } since && since < _window.Floor)
-                throw new StorageException(StorageError.Compacted, $"too old resource version: {since} ({_window.Floor})")
-                {
-                    Version = _window.Floor,
-                };
-            var watcher = query.SinceVersion is { } start
-                ? new CacheWatcher(query, start, null, _window.After(start, _index is null ? null : query.NodeName))
-                : new CacheWatcher(query, Math.Max(feedRevision, state.Version), state.Objects.Under(query.Prefix), []);
-            if (!_watchers.TryGetValue(ScopeOf(query), out var watchers))
-                _watchers.Add(ScopeOf(query), watchers = []);
+
+            CacheWatcher watcher;
+            if (query.SinceVersion is { } since)
+            {
+                watcher = new CacheWatcher(query, since, initial: null, backlog: ChangesSince(since, query));
+            }
+            else
+            {
+                var now = Math.Max(feedRevision, state.Version);
+                watcher = new CacheWatcher(query, now, initial: state.Objects.Under(query.Prefix), backlog: []);
+            }
+
+            var scope = ScopeOf(query);
+            if (!_watchers.TryGetValue(scope, out var watchers))
+            {
+                watchers = [];
+                _watchers.Add(scope, watchers);
+            }
             watchers.Add(watcher);
             return watcher;
         }
     }
 
-    /// <summary>The retained history of one key; null if changes since <paramref name="after"/> may be forgotten.</summary>
+    private List<Change> ChangesSince(long version, WatchQuery query)
+    {
+        if (version < _window.Floor)
+        {
+            var message = $"too old resource version: {version} ({_window.Floor})";
+            throw new StorageException(StorageError.Compacted, message) { Version = _window.Floor };
+        }
+        return _window.After(version, _index is null ? null : query.NodeName);
+    }
+
+    /// <summary>The kept history of one key; null if changes since <paramref name="after"/> may have been dropped.</summary>
     public IReadOnlyList<KeyChange>? ChangesOf(string key, long after)
     {
         lock (_gate)
         {
-            return !_state.IsFilled || after < _window.Floor
-                ? null
-                : [.. _window.After(after).Where(c => c.Object.Key == key).Select(c => new KeyChange(c.Version, c.IsDelete))];
+            if (!_state.IsFilled || after < _window.Floor)
+                return null;
+            var ofKey = _window.After(after).Where(change => change.Object.Key == key);
+            return [.. ofKey.Select(change => new KeyChange(change.Version, change.IsDelete))];
         }
     }
 
@@ -289,12 +353,14 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
     {
         lock (_gate)
         {
-            _epoch = null;
+            _generation = null;
             _state = new State(Snapshot.Empty, 0, IsFilled: false);
+
+            // Those who wait are woken, find the cache not filled, wait again, and get the exception.
             _filled.TrySetResult();
             _filled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _filled.SetException(new StorageException(StorageError.Unavailable, "the resource is no longer served"));
-            _ = _filled.Task.Exception; // observed here: nobody may be waiting
+            _ = _filled.Task.Exception; // Nobody may be waiting, so it is observed here.
             EndWatchers(null);
         }
     }
@@ -306,8 +372,8 @@ internal sealed class ResourceCache(ValueCodec codec, ResourceCacheMetrics metri
         _watchers.Clear();
     }
 
-    /// <summary>One filling of the cache.</summary>
-    internal sealed class Listing(long version, bool isByNode)
+    /// <summary>The revision where the kept changes begin. Compared by reference, to notice that the cache was filled again.</summary>
+    internal sealed class HistoryMark(long version, bool isByNode)
     {
         public long Version => version;
 

@@ -24,7 +24,7 @@ internal sealed class SharedRead<T>(Func<Task<T>> read, TimeProvider time)
 
     private async Task<T> ReadAfterAsync(Task? running)
     {
-        await Task.Yield(); // the caller holds the gate
+        await Task.Yield(); // The caller holds the lock.
         if (running is { IsCompleted: false })
             await running.WaitAsync(Slow, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Its callers get its failure.
         lock (_gate)

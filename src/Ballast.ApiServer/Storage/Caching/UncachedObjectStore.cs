@@ -55,7 +55,7 @@ internal sealed class UncachedObjectStore(EtcdObjectStore etcd, WatchFeed feed, 
             var all = await keys.RangeAsync(KeyRange.Prefix(root), new(CountOnly: true, Serializable: true), cancel);
             _count = int.CreateSaturating(all.Count);
         }
-        catch (Exception silent) when (silent is EtcdException or OperationCanceledException)
+        catch (Exception unavailable) when (unavailable is EtcdException or OperationCanceledException)
         {
             return; // The health checks say why.
         }

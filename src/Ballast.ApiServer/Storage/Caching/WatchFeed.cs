@@ -4,28 +4,32 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ApiServer.Storage.Caching;
 
-/// <summary>
-/// The one etcd watch of a server. It watches every key, not only those below <c>/registry/</c>: each revision of etcd then shows up here,
-/// so that the revision of the last event is the revision every cache has reached, also those of resources that nobody changes. (etcd's
-/// progress notifications are not used for that: before 3.4.25 and 3.5.8 they can overtake events.)
-/// </summary>
-/// <remarks>One watch also costs etcd less than one for each resource. Other programs' keys are received and dropped.</remarks>
+/// <summary>The one etcd watch of a server. It feeds every <see cref="ResourceCache"/>.</summary>
+/// <remarks>
+/// It watches all keys, not only those below <c>/registry/</c>, so every revision of etcd shows up here. Suppose that Secrets were last
+/// changed at revision 40, and a consistent read needs revision 900. When the feed has seen 900, we know that the cache of Secrets is
+/// current, although it has had no event. A watch for each resource would need etcd's progress notifications for that, which can overtake
+/// events before 3.4.25 and 3.5.8. One watch also costs etcd less. Other programs' keys are received and dropped.
+/// <para>
+/// When the watch cannot resume where it was, all caches are filled again. That begins a new <see cref="CacheGeneration"/>.
+/// </para>
+/// </remarks>
 internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, TimeProvider time, ILogger<WatchFeed> log)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan StallInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan KeyTimeout = TimeSpan.FromSeconds(1);
 
     private readonly RevisionClock _clock = new(time);
 
-    /// <summary>Guards <see cref="_epoch"/>, <see cref="_restart"/>, and the writing of <see cref="_caches"/>.</summary>
+    /// <summary>Guards <see cref="_generation"/>, <see cref="_restart"/>, and the writing of <see cref="_caches"/>.</summary>
     private readonly Lock _gate = new();
     private volatile Dictionary<string, ResourceCache> _caches = [];
-    private object? _epoch;
+    private CacheGeneration? _generation;
     private CancellationTokenSource? _restart;
 
-    /// <summary>Raised with each cache that must be filled, and its epoch for <see cref="ResourceCache.TryJoin"/>.</summary>
-    public required Action<ResourceCache, object> NeedsFilling { private get; init; }
+    /// <summary>Raised with each cache that must be filled, and its generation for <see cref="ResourceCache.TryFill"/>.</summary>
+    public required Action<ResourceCache, CacheGeneration> NeedsFilling { private get; init; }
 
     public long Revision => _clock.Revision;
 
@@ -46,8 +50,8 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
         lock (_gate)
         {
             _caches = new Dictionary<string, ResourceCache>(_caches) { { cache.Root, cache } };
-            if (_epoch is not null)
-                Restart(cache, _epoch);
+            if (_generation is not null)
+                Restart(cache, _generation);
         }
     }
 
@@ -58,17 +62,17 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
     }
 
     /// <summary>
-    /// etcd was found at <paramref name="revision"/>, though it had been seen at <paramref name="seen"/> before: its data was replaced by
-    /// older data, and everything here is wrong. No read is answered from it any more; the watch restarts and the caches are refilled.
+    /// etcd is at <paramref name="revision"/>, although the feed has already seen the later <paramref name="seen"/>. So its data was
+    /// replaced by older data, as by a restore, and all caches are wrong. They answer no more reads until they are filled again.
     /// </summary>
     public void ReportReplacedData(long revision, long seen)
     {
         LogReplaced(revision, seen);
         lock (_gate)
         {
-            _epoch = new object();
+            _generation = new CacheGeneration();
             foreach (var cache in _caches.Values)
-                cache.Restart(_epoch);
+                cache.Restart(_generation);
             _restart?.Cancel();
         }
     }
@@ -80,27 +84,28 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
             using var restart = CancellationTokenSource.CreateLinkedTokenSource(stop);
             try
             {
-                Begin(await keyValues.CurrentRevisionAsync(stop), restart);
+                var start = await keyValues.CurrentRevisionAsync(stop);
+                BeginGeneration(start, restart);
                 while (true)
-                    await FollowAsync(restart.Token);
+                    await FollowUntilStalledAsync(restart.Token);
             }
             catch (EtcdException e)
             {
                 NotReadyBecause = e.Message;
                 LogLost(e.Message);
                 if (e.Error != EtcdError.Compacted)
-                    await Task.Delay(Pause, time, stop);
+                    await Task.Delay(RestartDelay, time, stop);
             }
             catch (OperationCanceledException) when (restart.IsCancellationRequested && !stop.IsCancellationRequested)
             {
-                // asked to restart
+                // ReportReplacedData has asked for the restart.
             }
             catch (Exception e) when (!stop.IsCancellationRequested)
             {
                 // No member or connection failure may stall the caches.
                 NotReadyBecause = e.Message;
                 LogFailed(e);
-                await Task.Delay(Pause, time, stop);
+                await Task.Delay(RestartDelay, time, stop);
             }
             finally
             {
@@ -111,15 +116,15 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
     }
 
     /// <summary>Resumes from the last revision seen and runs until the watch stalls while etcd advances.</summary>
-    private async Task FollowAsync(CancellationToken restart)
+    private async Task FollowUntilStalledAsync(CancellationToken restart)
     {
         using var stalled = CancellationTokenSource.CreateLinkedTokenSource(restart);
-        var guard = CancelWhenStalledAsync(stalled);
+        var stallDetector = CancelWhenStalledAsync(stalled);
         try
         {
             await foreach (var batch in watches.WatchAsync(KeyRange.All, Revision + 1, withPrevious: false, stalled.Token))
             {
-                await FetchKeysAsync(batch, stalled.Token);
+                await FetchEncryptionKeysAsync(batch, stalled.Token);
                 Dispatch(batch);
             }
         }
@@ -130,7 +135,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
         finally
         {
             await stalled.CancelAsync();
-            await guard;
+            await stallDetector;
         }
     }
 
@@ -140,63 +145,72 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
     /// </summary>
     private async Task CancelWhenStalledAsync(CancellationTokenSource stalled)
     {
-        var before = 0L;
-        var ahead = false;
+        long seenAtStart = 0;
+        var wasBehind = false;
         try
         {
             while (true)
             {
                 await Task.Delay(StallInterval, time, stalled.Token);
                 var seen = Revision;
-                if (ahead && seen == before)
+                if (wasBehind && seen == seenAtStart)
                     break;
-                before = seen;
-                try
-                {
-                    ahead = await keyValues.CurrentRevisionAsync(stalled.Token) > seen;
-                }
-                catch (EtcdException)
-                {
-                    ahead = false; // no member answers: that is not the watch's fault
-                }
+
+                seenAtStart = seen;
+                wasBehind = await IsEtcdAheadOfAsync(seen, stalled.Token);
             }
             await stalled.CancelAsync();
         }
         catch (OperationCanceledException) when (stalled.IsCancellationRequested)
         {
-            // the watch has ended
+            // The watch has ended.
         }
     }
 
-    private void Begin(long start, CancellationTokenSource restart)
+    private async Task<bool> IsEtcdAheadOfAsync(long revision, CancellationToken cancel)
+    {
+        try
+        {
+            return await keyValues.CurrentRevisionAsync(cancel) > revision;
+        }
+        catch (EtcdException)
+        {
+            return false; // No member answers, which is not the watch's fault.
+        }
+    }
+
+    private void BeginGeneration(long start, CancellationTokenSource restart)
     {
         lock (_gate)
         {
-            _epoch = new object();
+            _generation = new CacheGeneration();
             _restart = restart;
             foreach (var cache in _caches.Values)
-                Restart(cache, _epoch);
+                Restart(cache, _generation);
         }
         _clock.Set(start);
         NotReadyBecause = null;
     }
 
-    private void Restart(ResourceCache cache, object epoch)
+    private void Restart(ResourceCache cache, CacheGeneration generation)
     {
-        cache.Restart(epoch);
-        NeedsFilling(cache, epoch);
+        cache.Restart(generation);
+        NeedsFilling(cache, generation);
     }
 
     /// <summary>
     /// The first value that another server encrypts through KMS needs a call to the plugin. All resources wait for that, so the wait is
     /// short. If the key does not come, only that value's cache starts over.
     /// </summary>
-    private async ValueTask FetchKeysAsync(EtcdEventBatch batch, CancellationToken cancel)
+    private async ValueTask FetchEncryptionKeysAsync(EtcdEventBatch batch, CancellationToken cancel)
     {
         for (var i = 0; i < batch.Events.Count; i++)
         {
             var e = batch.Events[i];
-            if (!ProviderChain.IsEncrypted(e.KeyValue.Value.Span) || CacheOf(e, _caches) is not { Current.IsFilled: true } cache)
+            if (!ProviderChain.IsEncrypted(e.KeyValue.Value.Span))
+                continue;
+            var cache = CacheOf(e);
+            if (cache is null || !cache.Current.IsFilled)
                 continue;
             try
             {
@@ -206,29 +220,47 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
             {
                 LogCorrupt($"the key of {e.KeyValue.Key} is not available: {failure.Message}");
                 lock (_gate)
-                    Restart(cache, _epoch!);
+                    Restart(cache, _generation!);
             }
         }
     }
 
-    /// <summary>Each revision's changes go to each cache at once, so that no reader sees half a transaction (an expired lease removes many
-    /// keys in one).</summary>
+    /// <summary>
+    /// Hands each cache all its changes of one revision together, so that no reader sees half a transaction. An expired lease, for
+    /// example, removes many keys in one.
+    /// </summary>
     private void Dispatch(EtcdEventBatch batch)
     {
         var caches = _caches;
-        for (int first = 0, next; first < batch.Events.Count; first = next)
+        var events = batch.Events;
+        var first = 0;
+        while (first < events.Count)
         {
-            var revision = batch.Events[first].KeyValue.ModRevision;
-            next = first + 1;
-            while (next < batch.Events.Count && batch.Events[next].KeyValue.ModRevision == revision)
-                next++;
-            if (next - first == 1)
-                Apply(CacheOf(batch.Events[first], caches), [batch.Events[first]]);
+            var count = CountOfSameRevision(events, first);
+            if (count == 1)
+            {
+                // The usual case needs no grouping.
+                Apply(CacheOf(events[first], caches), [events[first]]);
+            }
             else
-                foreach (var group in batch.Events.Skip(first).Take(next - first).GroupBy(e => CacheOf(e, caches)))
-                    Apply(group.Key, [.. group]);
+            {
+                foreach (var ofOneCache in events.Skip(first).Take(count).GroupBy(e => CacheOf(e, caches)))
+                    Apply(ofOneCache.Key, [.. ofOneCache]);
+            }
+            first += count;
         }
+
+        // This comes last: whoever waits for the revision must find it in the caches.
         _clock.Set(batch.Revision);
+    }
+
+    private static int CountOfSameRevision(IReadOnlyList<EtcdEvent> events, int first)
+    {
+        var revision = events[first].KeyValue.ModRevision;
+        var end = first + 1;
+        while (end < events.Count && events[end].KeyValue.ModRevision == revision)
+            end++;
+        return end - first;
     }
 
     private void Apply(ResourceCache? cache, IReadOnlyList<EtcdEvent> events)
@@ -241,7 +273,7 @@ internal sealed partial class WatchFeed(IKeyValues keyValues, IWatches watches, 
         {
             LogCorrupt(e.Message);
             lock (_gate)
-                Restart(cache!, _epoch!);
+                Restart(cache!, _generation!);
         }
     }
 

@@ -6,31 +6,46 @@ using Ballast.Etcd;
 namespace Ballast.ApiServer.Storage.Overrides;
 
 /// <summary>
-/// Fences writes to the main etcd by Leases that are in another. Each such Lease has a key in the main etcd, its guard.
-/// <code>
-/// a fenced write: read the guard, then the Lease → commit only while the guard is unchanged
-/// a new holder:   read the guard, then the Lease → write the Lease's version into the guard, which revokes it → write the Lease
-/// </code>
-/// A server that dies before the last step holds up the old holder until its next renewal.
+/// Fences writes to the main etcd by Leases that are in another etcd. No transaction spans both, so each such Lease has a key in the main
+/// etcd that stands in for it: its guard.
 /// </summary>
+/// <remarks>
+/// Leader A has the Lease, which is at version 7. B takes over:
+/// <code>
+/// A's write      reads the guard (revision 100), then the Lease: A holds it
+/// B's takeover   writes "7" into the guard (revision 101): version 7 of the Lease is revoked
+/// A's write      is conditional on the guard's revision 100, and fails
+/// B's takeover   writes the Lease (version 8)
+/// </code>
+/// If B's server dies before the last step, A still holds version 7, which is revoked. Its writes get 503 until it renews the Lease.
+/// </remarks>
 /// <param name="etcd">The main one.</param>
 /// <param name="root">What every key starts with: <c>/registry/</c>.</param>
 internal sealed class LeaseGuards(IKeyValues etcd, string root)
 {
     private const string Prefix = "ballast/guards/";
 
-    /// <summary>Holds no longer than the Lease has its holder. Null if the Lease has to be read again.</summary>
+    /// <summary>The value of a guard that revokes nothing.</summary>
+    private const long NoVersion = 0;
+
+    /// <summary>A condition on the guard that fails before the Lease gets another holder.</summary>
+    /// <returns>Null if the caller has to read the Lease again.</returns>
     public async Task<WriteCondition?> ConditionAsync(IObjectStore leases, string key, WriteCondition held, CancellationToken cancel)
     {
-        // Its absence is no condition: it is absent again after a takeover.
+        // "There is no guard" would not do as a condition: a takeover removes the guard when it is done, so that would be true again.
         var guard = await ReadAsync(key, cancel);
-        if ((guard?.ModRevision ?? await TryWriteAsync(key, 0, revoked: 0, cancel)) is not { } revision)
+        var guardRevision = guard?.ModRevision ?? await TryWriteAsync(key, expected: 0, revoked: NoVersion, cancel);
+        if (guardRevision is null)
             return null;
-        if (await leases.GetAsync(key, ReadConsistency.Linearizable, cancel) is not { } lease || !held.IsMetBy(lease))
+
+        var lease = await leases.GetAsync(key, ReadConsistency.Linearizable, cancel);
+        if (lease is null || !held.IsMetBy(lease))
             return null;
-        return guard is not null && guard.Value.Span.SequenceEqual(Encode(lease.Version))
-            ? throw new StorageException(StorageError.Unavailable, $"the Lease {key} is changing its holder")
-            : new(Prefix + key, revision);
+
+        var isRevoked = guard is not null && guard.Value.Span.SequenceEqual(Encode(lease.Version));
+        if (isRevoked)
+            throw new StorageException(StorageError.Unavailable, $"the Lease {key} is changing its holder");
+        return new WriteCondition(Prefix + key, guardRevision.Value);
     }
 
     /// <summary>Ends the holder's writes, if <paramref name="next"/> takes the Lease from it.</summary>
@@ -40,23 +55,29 @@ internal sealed class LeaseGuards(IKeyValues etcd, string root)
     /// <returns>The guard, if it was written.</returns>
     public async Task<KeyRevision?> RevokeAsync(IObjectStore leases, StoredObject next, CancellationToken cancel)
     {
-        if (await leases.GetAsync(next.Key, ReadConsistency.Any, cancel) is { } cached && cached.Version == next.Version && Renews(cached))
+        var replacedVersion = next.Version;
+        var cached = await leases.GetAsync(next.Key, ReadConsistency.Any, cancel);
+        if (cached is not null && cached.Version == replacedVersion && IsRenewal(cached, next))
             return null;
+
         while (true)
         {
             var guard = await ReadAsync(next.Key, cancel);
             var lease = await leases.GetAsync(next.Key, ReadConsistency.Linearizable, cancel);
-            // A write that will fail must not replace another's revocation.
-            if (lease?.Version != next.Version || Renews(lease))
-                return null;
-            if (await TryWriteAsync(next.Key, guard?.ModRevision ?? 0, next.Version, cancel) is { } revision)
-                return new(root + Prefix + next.Key, revision);
-        }
 
-        bool Renews(StoredObject lease) => !next.Json.IsEmpty && HolderOf(lease) == HolderOf(next);
+            // This write of the Lease will fail with a conflict. It must not overwrite the revocation of one that will succeed.
+            if (lease?.Version != replacedVersion)
+                return null;
+            if (IsRenewal(lease, next))
+                return null;
+
+            var revision = await TryWriteAsync(next.Key, expected: guard?.ModRevision ?? 0, revoked: replacedVersion, cancel);
+            if (revision is not null)
+                return new KeyRevision(root + Prefix + next.Key, revision.Value);
+        }
     }
 
-    /// <summary>Once the Lease is written, so that deleted Leases leave nothing behind.</summary>
+    /// <summary>Call it once the Lease is written, so that deleted Leases leave nothing behind.</summary>
     public async Task RemoveAsync(KeyRevision guard, CancellationToken cancel)
     {
         try
@@ -68,6 +89,8 @@ internal sealed class LeaseGuards(IKeyValues etcd, string root)
             // The client's write was made, and the guard revokes only a version that is gone.
         }
     }
+
+    private static bool IsRenewal(StoredObject lease, StoredObject next) => !next.Json.IsEmpty && HolderOf(lease) == HolderOf(next);
 
     private static string HolderOf(StoredObject lease) => lease.ToDocument().ObjectAt("spec").StringAt("holderIdentity") ?? "";
 

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.Client;
 using Ballast.Etcd;
-using k8s.Autorest;
 
 namespace Ballast.Backups.Undo.Reading;
 
@@ -30,7 +29,7 @@ internal sealed class Decryption(EtcdClient etcd, string prefix, ApiClient api, 
             var read = await resource.On(api).FindDocumentAsync(null, key[(key.LastIndexOf('/') + 1)..], either.Token);
             return read?.ResourceVersion == $"{stored.Revision}" ? read : null;
         }
-        catch (Exception unreadable) when (unreadable is HttpOperationException or HttpRequestException or OperationCanceledException)
+        catch (Exception unreadable) when (unreadable.IsApiFailure || unreadable is OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
             _isStuck = limit.IsCancellationRequested;

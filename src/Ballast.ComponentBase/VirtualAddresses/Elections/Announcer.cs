@@ -3,13 +3,16 @@ namespace Ballast.ComponentBase.VirtualAddresses.Elections;
 /// <summary>Tells the neighbours where this host's addresses are, slowly enough for a switch that limits ARP.</summary>
 internal sealed class Announcer(IReadOnlyList<AddressElection> elections, LinkView view)
 {
-    /// <summary>For each of up to ten addresses. More take turns at that pace.</summary>
+    /// <summary>Each address is announced again this often. With more than ten addresses, they take turns, and each waits longer.</summary>
     private const int RemindEvery = 30_000;
 
-    /// <summary>By then a peer that is cut off has taken what it was going to, and one that no longer serves knows it.</summary>
+    /// <summary>
+    /// A peer that is cut off from us may take our addresses, and draw the neighbours. This long after we have lost a peer, it has done
+    /// so if it is going to, and we call them back.
+    /// </summary>
     private const int RemindAfterLoss = 8000;
 
-    /// <summary>A standby of 0.10.0 asks again after that.</summary>
+    /// <summary>How long a sign of a 0.10.0 host counts. A standby of that release probes again after this time.</summary>
     private const int LegacyLasts = 30_000;
 
     private readonly ElectionClock _clock = view.Clock;
@@ -17,9 +20,11 @@ internal sealed class Announcer(IReadOnlyList<AddressElection> elections, LinkVi
     private long _remindedAt;
     private long _checkedAt;
     private int _reminders;
-    private int _burst;
 
-    /// <summary>A holder that resigns or is not answered must draw nobody.</summary>
+    /// <summary>How many takeovers are announced in each tick; zero if none is waiting.</summary>
+    private int _takeoversPerTick;
+
+    /// <summary>The addresses to announce now. A holder that has resigned or is cut off (rank 0) must draw nobody.</summary>
     private IEnumerable<AddressElection> Due =>
         elections.Where(election => election.Tenure?.AnnounceAt <= _clock.Now && election.Standing.Rank > 0);
 
@@ -30,45 +35,73 @@ internal sealed class Announcer(IReadOnlyList<AddressElection> elections, LinkVi
     public void SendTakeovers()
     {
         var waiting = Due.Where(election => election.Tenure!.IsUnannounced).ToList();
-        _burst = waiting.Count == 0 ? 0 : Math.Max(_burst, (waiting.Count + 9) / 10);
-        foreach (var election in waiting.Take(_burst))
+        if (waiting.Count == 0)
+        {
+            _takeoversPerTick = 0;
+            return;
+        }
+
+        // A tenth of them, rounded up. The rate does not fall as the list gets shorter.
+        _takeoversPerTick = Math.Max(_takeoversPerTick, (waiting.Count + 9) / 10);
+        foreach (var election in waiting.Take(_takeoversPerTick))
             Send(election);
     }
 
-    /// <returns>Whether one was due.</returns>
+    /// <returns>Whether it has sent one.</returns>
     public bool SendRepeat()
     {
         PlanReminders();
-        if (_burst > 0 || Due.MinBy(election => election.Tenure!.AnnounceAt) is not { } next)
+        if (_takeoversPerTick > 0)
+            return false;
+        var next = Due.MinBy(election => election.Tenure!.AnnounceAt);
+        if (next is null)
             return false;
         Send(next);
         return true;
     }
 
-    /// <summary>The heartbeats for candidates that get no others. Neighbours ignore them, unless nothing else gets through.</summary>
+    /// <summary>
+    /// Candidates of 0.10.0, and those behind a filter, get no heartbeats. Announcements tell them that the holder lives.
+    /// </summary>
     public void SendInPlaceOfHeartbeats()
     {
         foreach (var held in elections.Where(election => election.Tenure is not null))
         {
-            var isLoud = held.Claims.Unheard.Exist && held.Standing.Reach > Reach.None;
-            if (isLoud || !held.OutlivesProcess || _clock.Since(_legacyAt) < LegacyLasts)
-                view.Link.Announce(held.Address, held.Standing.IsFit, quietly: !isLoud);
+            // Neighbours ignore quiet announcements. Real ones are sent only if nothing else reaches some rival.
+            var needsRealOnes = held.Claims.Unheard.Exist && held.Standing.Reach > Reach.None;
+
+            // A standby of 0.10.0 probes before it takes a Service's address, so we notice it in time. It takes the endpoint unasked.
+            var needsQuietOnes = !held.OutlivesProcess || _clock.Since(_legacyAt) < LegacyLasts;
+
+            if (needsRealOnes || needsQuietOnes)
+                view.Link.Announce(held.Address, held.Standing.IsFit, quietly: !needsRealOnes);
         }
     }
 
     private void PlanReminders()
     {
-        var hasLostPeer = view.Peers.Missing.Any(peer =>
-            peer.KnownAt + RemindAfterLoss is var due && due > _checkedAt && due <= _clock.Now
-        );
+        var hasLostPeer = view.Peers.Missing.Any(peer => HasJustPassed(peer.KnownAt + RemindAfterLoss));
         _checkedAt = _clock.Now;
-        if (!hasLostPeer && _clock.Since(_remindedAt) < RemindEvery / Math.Clamp(elections.Count, 1, 10))
+        var isRegularOneDue = _clock.Since(_remindedAt) >= RemindEvery / Math.Clamp(elections.Count, 1, 10);
+        if (!hasLostPeer && !isRegularOneDue)
             return;
+
         _remindedAt = _clock.Now;
         var held = elections.Where(election => election.Tenure is not null).ToList();
-        foreach (var election in hasLostPeer || held.Count == 0 ? held : [held[_reminders++ % held.Count]])
-            election.Tenure!.Remind(election.Standing);
+        if (hasLostPeer)
+        {
+            foreach (var election in held)
+                election.Tenure!.Remind(election.Standing);
+        }
+        else if (held.Count > 0)
+        {
+            var next = held[_reminders % held.Count];
+            _reminders++;
+            next.Tenure!.Remind(next.Standing);
+        }
     }
+
+    private bool HasJustPassed(long moment) => moment > _checkedAt && moment <= _clock.Now;
 
     private void Send(AddressElection election)
     {

@@ -1,20 +1,23 @@
 namespace Ballast.ComponentBase.VirtualAddresses.Elections;
 
-/// <summary>
-/// Milliseconds in which an election has run. A stall counts as one heartbeat's time: whatever held this host up may have held up the
-/// others too, and it has asked them nothing meanwhile.
-/// </summary>
+/// <summary>The time of an election, in milliseconds since it began. All durations in this folder are in milliseconds.</summary>
+/// <remarks>
+/// It stands almost still while this process is stalled. Suppose that the hypervisor pauses all hosts for 5 s. By a real clock, each would
+/// wake up, find that it has not heard the holder for 5 s, and take the address. By this clock, 200 ms have passed.
+/// </remarks>
 internal sealed class ElectionClock(TimeProvider time)
 {
+    /// <summary>A moment so long ago that every timeout has passed.</summary>
     public const long Never = int.MinValue;
+
     public const int Tick = 100;
-    public const int Beat = 2 * Tick;
+    public const int HeartbeatInterval = 2 * Tick;
 
     /// <summary>After this long, a heartbeat has been missed.</summary>
     public const int Late = 350;
 
-    /// <summary>After this long, three have.</summary>
-    public const int Silence = 700;
+    /// <summary>After this long, three heartbeats have been missed, and their sender counts as gone.</summary>
+    public const int Timeout = 700;
 
     private long _advancedAt = time.GetTimestamp();
 
@@ -31,9 +34,10 @@ internal sealed class ElectionClock(TimeProvider time)
     /// <summary>Counts whole ticks, so that no decision hangs on a timer's jitter.</summary>
     public void Advance()
     {
-        var away = time.GetElapsedTime(_advancedAt).TotalMilliseconds;
+        var elapsed = time.GetElapsedTime(_advancedAt).TotalMilliseconds;
         _advancedAt = time.GetTimestamp();
-        (IsBehind, HasHung) = (away >= Beat - Tick / 4, away >= Silence);
-        Now += IsBehind ? Beat : Tick;
+        IsBehind = elapsed >= HeartbeatInterval - Tick / 4;
+        HasHung = elapsed >= Timeout;
+        Now += IsBehind ? HeartbeatInterval : Tick;
     }
 }

@@ -3,32 +3,39 @@ using Microsoft.Extensions.Logging;
 
 namespace Ballast.ComponentBase.VirtualAddresses.Elections;
 
-/// <summary>
-/// The elections of all virtual addresses on one link. In a tick it reads, decides, and sends one question; in every other, a heartbeat.
-/// Neither more addresses nor trouble add to that. Not thread-safe. See docs/decisions/0054-virtual-addresses.md.
-/// </summary>
+/// <summary>The elections of all virtual addresses on one link. Not thread-safe. See docs/internals/address-election.md.</summary>
+/// <remarks>
+/// In each tick of 100 ms it reads what has come, decides, and sends one kind of request. In every other tick it sends a heartbeat.
+/// Only announcements and probes grow with the number of addresses. If the holder A loses power:
+/// <code>
+/// 0.0 s  A's last heartbeat.
+/// 0.3 s  B and C miss it, and become alert: they ping their neighbours in every tick, to prove that they are not cut off themselves.
+/// 0.7 s  Both have been answered all that time, and have not heard A. B has the better standing, so it takes the address, in a new
+///        term, and announces it to the neighbours. C would wait another second, but hears B's claim first.
+/// </code>
+/// </remarks>
 internal sealed class LinkElection
 {
     private readonly OrderedDictionary<IPAddress, AddressElection> _elections = [];
     private readonly LinkView _view;
     private readonly Heartbeats _heartbeats;
     private readonly Announcer _announcer;
-    private readonly Question[] _questions;
+    private readonly RequestKind[] _requests;
     private readonly ILogger _log;
 
     public LinkElection(ILink link, TimeProvider time, ILogger log, TimeSpan? gracePeriod = null)
     {
-        _view = new(link, _elections.ContainsKey, gracePeriod ?? VipGracePeriod.Default, time);
         _log = log;
-        _heartbeats = new(Elections, _view);
-        _announcer = new(Elections, _view);
-        _questions =
+        _view = new LinkView(link, isVirtual: _elections.ContainsKey, gracePeriod ?? VipGracePeriod.Default, time);
+        _heartbeats = new Heartbeats(Elections, _view);
+        _announcer = new Announcer(Elections, _view);
+        _requests =
         [
-            new(ProbeHolder, every: 300),
-            new(_heartbeats.Relay, every: 200),
-            new(() => _view.Reachability.Solicit(IsAlert), every: 300),
-            new(_announcer.SendRepeat, every: 200),
-            new(() => _view.Reachability.Ping(IsAlert), every: 100),
+            new RequestKind(ProbeHolders, minInterval: 300),
+            new RequestKind(_heartbeats.Relay, minInterval: 200),
+            new RequestKind(() => _view.Reachability.Solicit(IsAlert), minInterval: 300),
+            new RequestKind(_announcer.SendRepeat, minInterval: 200),
+            new RequestKind(() => _view.Reachability.Ping(IsAlert), minInterval: 100),
         ];
     }
 
@@ -55,7 +62,7 @@ internal sealed class LinkElection
         foreach (var election in Elections)
         {
             var wasStandby = election.Tenure is null;
-            election.Decide(isHeard: _heartbeats.AreSent);
+            election.Decide(sendsHeartbeats: _heartbeats.AreSent);
             hasTaken |= wasStandby && election.Tenure is not null;
         }
         if (hasTaken || _heartbeats.IsDue)
@@ -66,7 +73,7 @@ internal sealed class LinkElection
         }
         _announcer.SendTakeovers();
         if (_heartbeats.IsNeeded)
-            AskOneQuestion();
+            SendOneRequest();
         EndThoseStopped();
     }
 
@@ -91,7 +98,7 @@ internal sealed class LinkElection
             case NeighbourRequest request when _elections.ContainsKey(request.Address):
                 _view.Witnesses.NoteClient(request.From);
                 break;
-            case AddressProbe probe when _elections.ContainsKey(probe.Address) && !_view.Peers.Hears(probe.Sender):
+            case AddressProbe probe when _elections.ContainsKey(probe.Address) && !_view.Peers.IsAlive(probe.Sender):
                 _announcer.NoteLegacyHost();
                 break;
             case Announcement announcement when _elections.TryGetValue(announcement.Address, out var announced):
@@ -102,7 +109,7 @@ internal sealed class LinkElection
         }
     }
 
-    /// <summary>One that names none of our addresses is of another component, or of another cluster.</summary>
+    /// <summary>A heartbeat that names none of our addresses is of another component, or of another cluster.</summary>
     private void Read(Heartbeat heartbeat)
     {
         var shared = heartbeat.States.Where(state => _elections.ContainsKey(state.Address)).ToList();
@@ -112,30 +119,45 @@ internal sealed class LinkElection
         foreach (var state in shared)
         {
             var election = _elections[state.Address];
-            election.Claims.Note(heartbeat, state.Claim?.Holder == _view.Link.Hardware ? null : state.Claim);
+            var isOurOwnClaim = state.Claim?.Holder == _view.Link.Hardware;
+            election.Claims.Note(heartbeat, isOurOwnClaim ? null : state.Claim);
             if (state.HasYielded)
                 election.Tenure?.AnnounceAgain();
         }
     }
 
     /// <summary>The kind that has waited longest goes first.</summary>
-    private void AskOneQuestion()
+    private void SendOneRequest()
     {
-        var asked = _questions.OrderBy(q => q.AskedAt).FirstOrDefault(q => _view.Clock.Since(q.AskedAt) >= q.Every && q.Ask());
-        asked?.AskedAt = _view.Clock.Now;
+        foreach (var kind in _requests.OrderBy(kind => kind.SentAt))
+        {
+            if (_view.Clock.Since(kind.SentAt) < kind.MinInterval)
+                continue;
+            if (kind.TrySend())
+            {
+                kind.SentAt = _view.Clock.Now;
+                return;
+            }
+        }
     }
 
-    /// <summary>One address stands for all of its holder. Each of which no holder is known has to be asked for once.</summary>
-    private bool ProbeHolder()
+    /// <summary>Asks whether the kernels of holders that send no heartbeats still have their addresses.</summary>
+    private bool ProbeHolders()
     {
-        var silent = Elections.Where(election => _heartbeats.AreSent && election.IsWaiting && election.Standby.NeedsProbe).ToList();
-        var known = silent.Where(election => election.Claims.LastHolder is not null).OrderBy(election => election.Standby.ProbedAt);
-        var unknown = silent.Where(election => election.Claims.LastHolder is null && election.Standby.ProbedAt < 0);
-        List<AddressElection> asked =
-        [
-            .. known.DistinctBy(election => election.Claims.LastHolder).Take(2),
-            .. unknown.Take(1 + Elections.Count / 20),
-        ];
+        if (!_heartbeats.AreSent)
+            return false;
+        var inDoubt = Elections.Where(election => election.IsWaiting && election.Standby.NeedsProbe).ToList();
+
+        // If the holder is known, one of its addresses stands for all of them.
+        var oneOfEachHolder = inDoubt
+            .Where(election => election.Claims.LastHolder is not null)
+            .OrderBy(election => election.Standby.ProbedAt)
+            .DistinctBy(election => election.Claims.LastHolder);
+
+        // Otherwise each address has to be probed, but only once.
+        var withoutHolder = inDoubt.Where(election => election.Claims.LastHolder is null && !election.Standby.HasProbed);
+
+        List<AddressElection> asked = [.. oneOfEachHolder.Take(2), .. withoutHolder.Take(1 + Elections.Count / 20)];
         foreach (var election in asked)
         {
             _view.Link.Probe(election.Address, election.Claims.LastHolder);
@@ -156,14 +178,14 @@ internal sealed class LinkElection
         }
     }
 
-    /// <param name="ask">Sends a packet and returns true, if there is need.</param>
-    /// <param name="every">The least time between two.</param>
-    private sealed class Question(Func<bool> ask, int every)
+    /// <param name="trySend">Sends a packet and returns true, if there is need.</param>
+    /// <param name="minInterval">The least time between two.</param>
+    private sealed class RequestKind(Func<bool> trySend, int minInterval)
     {
-        public Func<bool> Ask => ask;
+        public Func<bool> TrySend => trySend;
 
-        public int Every => every;
+        public int MinInterval => minInterval;
 
-        public long AskedAt { get; set; } = ElectionClock.Never;
+        public long SentAt { get; set; } = ElectionClock.Never;
     }
 }

@@ -9,10 +9,10 @@ internal sealed class LinkView
     {
         ExtraGrace = (int)(gracePeriod - VipGracePeriod.Default).TotalMilliseconds;
         Link = link;
-        Clock = new(time);
-        Peers = new(link.Hardware, Clock);
-        Witnesses = new(link, Peers, isVirtual, Clock);
-        Reachability = new(link, Peers, Witnesses, ExtraGrace, Clock);
+        Clock = new ElectionClock(time);
+        Peers = new Peers(link.Hardware, Clock);
+        Witnesses = new Witnesses(link, Peers, isVirtual, Clock);
+        Reachability = new Reachability(link, Peers, Witnesses, ExtraGrace, Clock);
     }
 
     /// <summary>By how many milliseconds the <see cref="VipGracePeriod"/> is longer than its default.</summary>

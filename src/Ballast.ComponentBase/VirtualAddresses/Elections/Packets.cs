@@ -15,7 +15,7 @@ internal sealed record Heartbeat(long Sender, IPAddress? Address, IReadOnlyList<
     /// <summary>The sender misses peers, and asks for their heartbeats through third hosts.</summary>
     public bool WantsRelays { get; init; }
 
-    /// <summary>The sender is about to fall silent on purpose.</summary>
+    /// <summary>The sender is about to stop its heartbeats on purpose.</summary>
     public bool IsFarewell { get; init; }
 
     /// <summary>A random number of the sender, which only hosts on the link get to see.</summary>

@@ -3,46 +3,66 @@ using System.Net;
 namespace Ballast.ComponentBase.VirtualAddresses.Elections;
 
 /// <summary>
-/// A host's proof that traffic reaches it and is answered. Only kernels give it, so no slow process elsewhere can withhold it.
+/// Proves that this host can reach its neighbours, and they can reach it, with pings and ARP requests. Kernels answer those, so a slow
+/// process elsewhere cannot make this host look cut off.
 /// </summary>
 internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses, int extraGrace, ElectionClock clock)
 {
-    /// <summary>Long enough to try each witness.</summary>
+    /// <summary>How long an answer counts. That is long enough to try each witness.</summary>
     private const int ProofLasts = 1500;
 
     private const int RouterProofLasts = 3000;
     private const int AskRouterEvery = 1000;
+    private const int RetryPeerEvery = 1000;
 
     /// <summary>A longer gap between answers breaks <see cref="AnsweredFor"/>.</summary>
     private const int LongestGap = 700;
 
     private readonly Rotation _pings = new();
     private readonly Rotation _solicitations = new();
+
+    // When the last answer came: to a ping, from the router, and of any kind.
     private long _echoAt = ElectionClock.Never;
     private long _routerAt = ElectionClock.Never;
     private long _answerAt = ElectionClock.Never;
+
+    /// <summary>When the answers began again after the last gap.</summary>
     private long _answeredSince;
+
     private long _changedAt;
     private long _triedPeerAt;
-    private long _askedRouterIn = -1;
+    private long _askedRouterInSecond = -1;
 
-    /// <summary>Without a fitness.</summary>
+    /// <summary>Its fitness is not set: that differs for each address.</summary>
     public Standing Standing { get; private set; }
 
     /// <summary>For how long <see cref="Standing"/> has been the same.</summary>
     public long SteadyFor => clock.Since(_changedAt);
 
-    /// <summary>So long that no client can still be waiting for this host.</summary>
+    /// <summary>Nobody has answered for so long that no client can still be waiting for this host.</summary>
     public bool IsLongLost => Standing.Reach == Reach.None && SteadyFor >= 3000 + extraGrace;
 
-    /// <summary>
-    /// For how long since a moment this host has been answered without a break. Only that time counts as another's silence.
-    /// </summary>
-    public long AnsweredFor(long since) => clock.Since(_answerAt) > LongestGap ? 0 : _answerAt - Math.Max(since, _answeredSince);
+    /// <summary>Whether answers are coming, without a gap.</summary>
+    public bool IsAnswered => AnsweredFor(since: ElectionClock.Never) != 0;
 
-    /// <summary>Whether all of its standing was proven after a moment. What has hit the holder may have hit this host too.</summary>
-    public bool IsProvenAfter(long moment) =>
-        (Standing.Reach == Reach.Full ? _echoAt : _answerAt) > moment && (_routerAt > moment || !Standing.ReachesRouter);
+    /// <summary>
+    /// For how long since a moment this host has been answered without a gap. Only that time counts against a holder that is not heard:
+    /// while this host is cut off itself, it cannot hear anybody.
+    /// </summary>
+    public long AnsweredFor(long since)
+    {
+        if (clock.Since(_answerAt) > LongestGap)
+            return 0;
+        return _answerAt - Math.Max(since, _answeredSince);
+    }
+
+    /// <summary>Whether all of its standing rests on answers after a moment. What has hit the holder may have hit this host too.</summary>
+    public bool IsProvenAfter(long moment)
+    {
+        var reachProvenAt = Standing.Reach == Reach.Full ? _echoAt : _answerAt;
+        var isRouterProven = !Standing.ReachesRouter || _routerAt > moment;
+        return reachProvenAt > moment && isRouterProven;
+    }
 
     public void Note(EchoReply reply)
     {
@@ -63,12 +83,13 @@ internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses,
             _routerAt = clock.Now;
         // Without an address of its own it can ask nobody, and has to trust its link.
         if (link.Address is null)
-            _answerAt = _routerAt = clock.Now;
-        var reach =
-            clock.Since(_echoAt) < ProofLasts ? Reach.Full
-            : clock.Since(_answerAt) < ProofLasts ? Reach.Link
-            : Reach.None;
-        var standing = new Standing(reach, clock.Since(_routerAt) < RouterProofLasts && !link.HasLostRoute, Fitness.None);
+        {
+            _answerAt = clock.Now;
+            _routerAt = clock.Now;
+        }
+
+        var reachesRouter = clock.Since(_routerAt) < RouterProofLasts && !link.HasLostRoute;
+        var standing = new Standing(CurrentReach(), reachesRouter, Fitness.None);
         if (standing != Standing)
         {
             Standing = standing;
@@ -80,24 +101,48 @@ internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses,
     /// <returns>Whether it has sent a packet.</returns>
     public bool Ping(bool isUrgent)
     {
-        // Routers limit what their own processor gets, so witnesses are asked less often, and only until a peer answers again.
-        var asksWitness = _pings.Answered is { } last && !peers.Heard.Any(peer => last.Equals(peer.Last.Address));
-        if (asksWitness && !isUrgent && peers.Heard.Count > 0 && clock.Since(_triedPeerAt) >= AskRouterEvery)
+        // A witness may be a router, which limits what its own processor gets. So it is pinged half as often as a peer, and once a
+        // second we try to go back to a peer.
+        var wasWitness = _pings.Answered is { } last && !peers.Heard.Any(peer => last.Equals(peer.Last.Address));
+        if (wasWitness && !isUrgent)
         {
-            _triedPeerAt = clock.Now;
-            return Send(link.Ping, peers.Heard[(int)(clock.Now / AskRouterEvery % peers.Heard.Count)].Last.Address);
+            if (peers.Heard.Count > 0 && clock.Since(_triedPeerAt) >= RetryPeerEvery)
+            {
+                _triedPeerAt = clock.Now;
+                var peer = peers.Heard[(int)(CurrentSecond % peers.Heard.Count)];
+                return Send(link.Ping, peer.Last.Address);
+            }
+            if (clock.Since(_echoAt) < ElectionClock.HeartbeatInterval)
+                return false;
         }
-        return (!asksWitness || isUrgent || clock.Since(_echoAt) >= ElectionClock.Beat) && Send(link.Ping, _pings.Next(Neighbours));
+        return Send(link.Ping, _pings.Next(Neighbours));
     }
 
-    /// <summary>Asks the router, and others while no ping is answered: a firewall may drop those.</summary>
+    /// <summary>Sends an ARP request to the router. While no ping is answered, others get one too: a firewall may drop pings.</summary>
     /// <inheritdoc cref="Ping"/>
     public bool Solicit(bool isUrgent)
     {
-        if (clock.Since(_echoAt) > ElectionClock.Beat && (link.Router is null || clock.Now / AskRouterEvery == _askedRouterIn))
+        var arePingsLost = clock.Since(_echoAt) > ElectionClock.HeartbeatInterval;
+        var hasRouterHadItsTurn = link.Router is null || _askedRouterInSecond == CurrentSecond;
+        if (arePingsLost && hasRouterHadItsTurn)
             return Send(link.Solicit, _solicitations.Next(Neighbours));
-        _askedRouterIn = clock.Now / AskRouterEvery;
-        return clock.Since(_routerAt) >= (isUrgent ? ElectionClock.Tick : AskRouterEvery) && Send(link.Solicit, link.Router);
+
+        _askedRouterInSecond = CurrentSecond;
+        var interval = isUrgent ? ElectionClock.Tick : AskRouterEvery;
+        if (clock.Since(_routerAt) < interval)
+            return false;
+        return Send(link.Solicit, link.Router);
+    }
+
+    private long CurrentSecond => clock.Now / 1000;
+
+    private Reach CurrentReach()
+    {
+        if (clock.Since(_echoAt) < ProofLasts)
+            return Reach.Full;
+        if (clock.Since(_answerAt) < ProofLasts)
+            return Reach.Link;
+        return Reach.None;
     }
 
     private bool Send(Action<IPAddress> ask, IPAddress? neighbour)
@@ -117,7 +162,7 @@ internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses,
             _routerAt = clock.Now;
     }
 
-    /// <summary>The kernel of a missing peer still answers if only its process has ended.</summary>
+    /// <summary>Whom to ask, in order. Missing peers are among them: their kernels answer if only a process has ended.</summary>
     private List<IPAddress> Neighbours() =>
         [.. witnesses.All.Take(1), .. AddressesOf(peers.Heard).Take(3), .. witnesses.All.Skip(1), .. AddressesOf(peers.Missing).Take(2)];
 
@@ -138,7 +183,8 @@ internal sealed class Reachability(ILink link, Peers peers, Witnesses witnesses,
                 _next = 0;
                 return same;
             }
-            if (list() is not [_, ..] all)
+            var all = list();
+            if (all.Count == 0)
                 return null;
             _next %= all.Count;
             return all[_next++];

@@ -16,12 +16,25 @@ internal enum Reach
 /// <param name="ReachesRouter">Also true on a link without one.</param>
 internal readonly record struct Standing(Reach Reach, bool ReachesRouter, Fitness Fitness)
 {
-    /// <summary>Greater is better. Hosts are only compared, so a fault that all of them have moves nothing.</summary>
-    public int Rank => Fitness == Fitness.None || Reach == Reach.None ? 0 : (Fitness > Fitness.Unfit ? 32 : 0) + 4 * Network + (int)Fitness;
+    /// <summary>
+    /// Greater is better, and zero must not hold the address. Hosts are only compared, so a fault that all of them have moves nothing.
+    /// </summary>
+    public int Rank
+    {
+        get
+        {
+            if (Fitness == Fitness.None || Reach == Reach.None)
+                return 0;
+
+            // Each term outweighs all that follow: whether it serves at all, then its network, then whether it is preferred.
+            var serves = Fitness > Fitness.Unfit ? 1 : 0;
+            return 32 * serves + 4 * Network + (int)Fitness;
+        }
+    }
 
     /// <summary>As in an <see cref="Announcement"/>.</summary>
     public bool IsFit => Fitness == Fitness.Fit && Reach > Reach.None;
 
-    /// <summary>The part of <see cref="Rank"/> that all addresses of a host share.</summary>
+    /// <summary>How well it is connected, from 0 to 5: first by its reach, then by its router.</summary>
     public int Network => 2 * (int)Reach + (ReachesRouter ? 1 : 0);
 }

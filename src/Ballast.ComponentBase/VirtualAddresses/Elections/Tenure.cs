@@ -1,6 +1,11 @@
 namespace Ballast.ComponentBase.VirtualAddresses.Elections;
 
 /// <summary>One host's time as the holder of an address: whether it gives way to a rival, and when it tells the neighbours.</summary>
+/// <remarks>
+/// After a partition there can be two holders: A in term 4, and B in term 5. When they hear each other, only A, the earlier one, decides,
+/// so they never both give way. If A's claim is not the stronger, it lets go. If it is, A moves to term 6. Now B is the earlier one, comes
+/// to the same result, and lets go.
+/// </remarks>
 internal sealed class Tenure(uint term, Claims claims, LinkView view)
 {
     /// <summary>Long enough for two holders to meet after a fault has ended.</summary>
@@ -9,16 +14,25 @@ internal sealed class Tenure(uint term, Claims claims, LinkView view)
     /// <summary>Time for a rival's claim to come, and to win, before the neighbours are told.</summary>
     private const int ClaimsMeet = 600;
 
+    private const int RepeatAfter = 1000;
+
     /// <summary>So many announcements in a row are the heartbeats of a rival that does not hear this host's.</summary>
     private const int Insistent = 5;
 
     private readonly ElectionClock _clock = view.Clock;
+
+    /// <summary>When this host last had a reason to think that its clients may have gone to another.</summary>
     private long _doubtedAt = term == 0 || view.Peers.AreMostlyMissing ? view.Clock.Now : ElectionClock.Never;
+
+    /// <summary>It took the address while it missed most peers, and still misses them. The old holder may well be alive.</summary>
     private bool _isUnconfirmed = view.Peers.AreMostlyMissing;
-    private int _repeats;
+
+    private int _repeatsLeft;
+
+    /// <summary>How many announcements of a rival have come in a row.</summary>
     private int _diversions;
 
-    /// <summary>An announcement at the takeover, or during a doubt, may have been lost.</summary>
+    /// <summary>When to announce once more, because an announcement at the takeover, or during a doubt, may have been lost.</summary>
     private long _remindAt = view.Clock.Now + 3 * DoubtLasts;
 
     public uint Term { get; private set; } = term;
@@ -26,79 +40,117 @@ internal sealed class Tenure(uint term, Claims claims, LinkView view)
     /// <summary>When the neighbours are to be told next; null if they know.</summary>
     public long? AnnounceAt { get; private set; }
 
-    /// <summary>They still send to another host.</summary>
+    /// <summary>The takeover has not been announced yet, so the neighbours still send to another host.</summary>
     public bool IsUnannounced { get; private set; }
 
     public Claim Claim(Standing own, ushort sequence) =>
         new(view.Link.Hardware, Term, sequence, own, IsUncontested: _clock.Since(_doubtedAt) >= DoubtLasts);
 
-    /// <summary>Of two holders only the earlier decides, so they never both give way.</summary>
+    /// <summary>Called in each tick.</summary>
     /// <returns>False if this host must let the address go.</returns>
     public bool Defend(Standing own)
     {
         var isDiverted = claims.DivertedAt == _clock.Now;
-        if (isDiverted || _clock.HasHung || view.Peers.AreMostlyMissing || own.Reach == Reach.None || !own.ReachesRouter)
-            (_doubtedAt, _remindAt) = (_clock.Now, _clock.Now + DoubtLasts);
-        if (_clock.Now >= _remindAt)
-            Remind(own);
-        _isUnconfirmed &= view.Peers.AreMostlyMissing;
+        UpdateDoubt(own, isDiverted);
+
+        // Rivals that are known only by their announcements.
         if (claims.Legacy is { } legacy && (_clock.HasHung || LosesTo(legacy, own)))
             return false;
-        _diversions =
-            isDiverted ? _diversions + 1
-            : _clock.Since(claims.DivertedAt) < ElectionClock.Late ? _diversions
-            : 0;
+        CountDiversions(isDiverted);
         if (_diversions >= Insistent)
         {
             claims.Unheard.NoteInsistence();
             return !LosesTo(claims.Diversion!, own);
         }
+
+        // Rivals whose claims have come.
         foreach (var rival in claims.New)
         {
-            var claim = Claim(own, sequence: 0);
-            if (rival.IsLaterThan(claim) && !claim.IsStrongerThan(rival))
+            var ours = Claim(own, sequence: 0);
+            if (!rival.IsLaterThan(ours))
+                continue;
+            if (!ours.IsStrongerThan(rival))
                 return false;
-            if (rival.IsLaterThan(claim))
-                Term = rival.Term + 1;
+            Term = rival.Term + 1;
         }
+
         if (isDiverted)
             AnnounceAgain();
         return true;
     }
 
-    /// <summary>And twice more, in case that is lost.</summary>
+    /// <summary>Plans an announcement, and two repeats in case it is lost.</summary>
     /// <param name="isFirst">
-    /// A later candidate waits a moment: the one before it may only have been slow, and have just taken it too.
+    /// Whether this host was the best candidate. A later one waits a moment: the best may only have been slow, and have just taken it too.
     /// </param>
     public void AnnounceTakeover(bool isFirst)
     {
-        AnnounceAt = _clock.Now + (isFirst ? 0 : ClaimsMeet);
+        AnnounceAt = isFirst ? _clock.Now : _clock.Now + ClaimsMeet;
         IsUnannounced = true;
-        _repeats = 2;
+        _repeatsLeft = 2;
     }
 
-    /// <summary>Some neighbours have followed a rival.</summary>
-    public void AnnounceAgain() => (AnnounceAt, _repeats) = (AnnounceAt ?? _clock.Now + ClaimsMeet, Math.Max(_repeats, 1));
+    /// <summary>Calls back the neighbours that have followed a rival.</summary>
+    public void AnnounceAgain()
+    {
+        AnnounceAt ??= _clock.Now + ClaimsMeet;
+        _repeatsLeft = Math.Max(_repeatsLeft, 1);
+    }
 
     /// <summary>
-    /// For a neighbour that has missed the takeover. A host that may be the second of two holders stays quiet, or their clients would go
-    /// back and forth.
+    /// Plans an announcement for a neighbour that has missed the takeover. A host that may be the second of two holders stays quiet, or
+    /// their clients would go back and forth.
     /// </summary>
     public void Remind(Standing own)
     {
         _remindAt = long.MaxValue;
-        if (own is { Fitness: > Fitness.Unfit, ReachesRouter: true } && !view.Peers.IsInMinority && !_isUnconfirmed)
+        var serves = own.Fitness > Fitness.Unfit && own.ReachesRouter;
+        var mayBeSecondHolder = view.Peers.IsInMinority || _isUnconfirmed;
+        if (serves && !mayBeSecondHolder)
             AnnounceAt ??= _clock.Now;
     }
 
     public void Announced()
     {
-        AnnounceAt = _repeats > 0 ? _clock.Now + 1000 : null;
         IsUnannounced = false;
-        _repeats = Math.Max(0, _repeats - 1);
+        if (_repeatsLeft == 0)
+        {
+            AnnounceAt = null;
+            return;
+        }
+        _repeatsLeft--;
+        AnnounceAt = _clock.Now + RepeatAfter;
     }
 
-    /// <summary>The rule of 0.10.0, which the other host follows.</summary>
-    private bool LosesTo(Announcement legacy, Standing own) =>
-        own.Fitness == Fitness.None || (legacy.IsFit, legacy.Sender).CompareTo((own.IsFit, view.Link.Hardware)) > 0;
+    private void UpdateDoubt(Standing own, bool isDiverted)
+    {
+        var mayBeCutOff = view.Peers.AreMostlyMissing || own.Reach == Reach.None || !own.ReachesRouter;
+        if (isDiverted || _clock.HasHung || mayBeCutOff)
+        {
+            _doubtedAt = _clock.Now;
+            _remindAt = _clock.Now + DoubtLasts;
+        }
+        if (_clock.Now >= _remindAt)
+            Remind(own);
+        if (!view.Peers.AreMostlyMissing)
+            _isUnconfirmed = false;
+    }
+
+    private void CountDiversions(bool isDiverted)
+    {
+        if (isDiverted)
+            _diversions++;
+        else if (_clock.Since(claims.DivertedAt) >= ElectionClock.Late)
+            _diversions = 0;
+    }
+
+    /// <summary>The rule of 0.10.0, which the other host follows: the fit one wins, and then the greater MAC address.</summary>
+    private bool LosesTo(Announcement rival, Standing own)
+    {
+        if (own.Fitness == Fitness.None)
+            return true;
+        if (rival.IsFit != own.IsFit)
+            return rival.IsFit;
+        return rival.Sender > view.Link.Hardware;
+    }
 }

@@ -1,12 +1,13 @@
 namespace Ballast.ComponentBase.VirtualAddresses.Elections;
 
-/// <summary>
-/// The candidates for one address of which nothing gets through but the announcements that neighbours follow. They most likely hear no
-/// more of this host, and would take the address again and again. So a holder uses those as its heartbeats, as 0.10.0 did.
-/// </summary>
+/// <summary>Notices a network that drops heartbeats and quiet announcements, and passes only real announcements.</summary>
+/// <remarks>
+/// There, a standby hears nothing of the holder, takes the address, and announces it. The holder hears that announcement and nothing else
+/// of the rival. To keep the rival from taking the address again and again, it then uses real announcements as heartbeats, as 0.10.0 did.
+/// </remarks>
 internal sealed class UnheardRivals(LinkView view)
 {
-    /// <summary>A standby among them is silent, so nothing tells when it is gone.</summary>
+    /// <summary>A rival that has become a standby sends nothing that reaches us, so we cannot tell when it is gone.</summary>
     private const int ForgetAfter = 3_600_000;
 
     private const int MostRivals = 64;
@@ -14,19 +15,27 @@ internal sealed class UnheardRivals(LinkView view)
     private readonly Dictionary<long, (bool IsRepeated, long At)> _rivals = [];
     private long _insistedAt = ElectionClock.Never;
 
-    /// <summary>They are forgotten only where the heartbeats of others do arrive.</summary>
-    public bool Exist =>
-        view.Clock.Since(_insistedAt) < ForgetAfter
-        || _rivals.Values.Any(rival => rival.IsRepeated && (!view.Peers.HasHeardAny || view.Clock.Since(rival.At) < ForgetAfter));
+    public bool Exist
+    {
+        get
+        {
+            if (view.Clock.Since(_insistedAt) < ForgetAfter)
+                return true;
 
-    /// <summary>A single one may have slipped through just as a fault ended.</summary>
+            // If no heartbeat has ever arrived, the whole link filters them, and a rival is never forgotten.
+            var neverForgets = !view.Peers.HasHeardAny;
+            return _rivals.Values.Any(rival => rival.IsRepeated && (neverForgets || view.Clock.Since(rival.At) < ForgetAfter));
+        }
+    }
+
+    /// <summary>A rival counts from its second announcement. A single one may have slipped through just as a fault ended.</summary>
     public void Note(Announcement announcement)
     {
         var isKnown = _rivals.ContainsKey(announcement.Sender);
-        if (announcement.IsQuiet || view.Peers.Hears(announcement.Sender))
+        if (announcement.IsQuiet || view.Peers.IsAlive(announcement.Sender))
             _rivals.Remove(announcement.Sender);
         else if (isKnown || _rivals.Count < MostRivals)
-            _rivals[announcement.Sender] = (isKnown, view.Clock.Now);
+            _rivals[announcement.Sender] = (IsRepeated: isKnown, At: view.Clock.Now);
     }
 
     public void Note(Heartbeat heartbeat)
@@ -35,6 +44,6 @@ internal sealed class UnheardRivals(LinkView view)
             _rivals.Remove(heartbeat.Sender);
     }
 
-    /// <summary>A rival whose heartbeats do arrive takes this host for such a one: only this host's port filters.</summary>
+    /// <summary>A rival keeps announcing although we hear its heartbeats. So it does not hear ours: our port filters them.</summary>
     public void NoteInsistence() => _insistedAt = view.Clock.Now;
 }

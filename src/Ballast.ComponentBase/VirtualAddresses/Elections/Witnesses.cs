@@ -3,7 +3,7 @@ using System.Net;
 namespace Ballast.ComponentBase.VirtualAddresses.Elections;
 
 /// <summary>The neighbours that are no candidates: the router, nodes and clients. Their kernels answer when no peer does.</summary>
-/// <param name="isVirtual">Such an address says nothing of where an answer comes from.</param>
+/// <param name="isVirtual">A virtual address is no witness: we cannot tell which host answers for it.</param>
 internal sealed class Witnesses(ILink link, Peers peers, Func<IPAddress, bool> isVirtual, ElectionClock clock)
 {
     /// <summary>Each that does not answer costs the kernel an ARP request a second.</summary>
@@ -15,24 +15,34 @@ internal sealed class Witnesses(ILink link, Peers peers, Func<IPAddress, bool> i
     private long _listedAt = ElectionClock.Never;
     private IPAddress? _client;
 
-    /// <summary>It keeps those that the kernel has given up on, as that of a deaf host does with all.</summary>
     public IReadOnlyList<IPAddress> All
     {
         get
         {
-            if (clock.Since(_listedAt) < ListEvery)
-                return _all;
-            _listedAt = clock.Now;
-            IPAddress?[] known = [link.Router, _client, .. link.Neighbours(), .. peers.All.Select(peer => peer.Last.Witness), .. _all];
-            var others = known.Except(peers.All.Select(peer => peer.Last.Address).Append(link.Address)).OfType<IPAddress>();
-            return _all = [.. others.Where(address => !isVirtual(address)).Take(MostWitnesses)];
+            if (clock.Since(_listedAt) >= ListEvery)
+            {
+                _listedAt = clock.Now;
+                _all = Find();
+            }
+            return _all;
         }
     }
 
-    /// <summary>Who asks for a virtual address is alive, and is whom it is for.</summary>
+    /// <summary>A neighbour that asks for a virtual address is the best witness: it is alive, and the address is there for it.</summary>
     public void NoteClient(IPAddress client)
     {
         _client = client;
-        _listedAt = Math.Min(_listedAt, clock.Now - ListEvery + ElectionClock.Beat);
+
+        // The list is made again within one heartbeat's time.
+        _listedAt = Math.Min(_listedAt, clock.Now - ListEvery + ElectionClock.HeartbeatInterval);
+    }
+
+    private List<IPAddress> Find()
+    {
+        // The last list is among the sources, because the kernel of a host that is cut off forgets all its neighbours.
+        IPAddress?[] known = [link.Router, _client, .. link.Neighbours(), .. peers.All.Select(peer => peer.Last.Witness), .. _all];
+        var candidates = peers.All.Select(peer => peer.Last.Address).Append(link.Address);
+        var others = known.Except(candidates).OfType<IPAddress>();
+        return [.. others.Where(address => !isVirtual(address)).Take(MostWitnesses)];
     }
 }

@@ -40,7 +40,7 @@ internal sealed class PodCertificate(PodEnvironment environment)
         {
             return _current = await IssueAsync(pod, source, cancel);
         }
-        catch (Exception e) when (_current is not null && e is RuntimeException or HttpOperationException or HttpRequestException)
+        catch (Exception e) when (_current is not null && (e.IsHttpFailure || e is RuntimeException))
         {
             if (Now > _current.NotAfter)
                 environment.Events.Record(pod, null, EventType.Warning, "CertificateExpired", $"PodCertificate expired: {e.ApiMessage}");

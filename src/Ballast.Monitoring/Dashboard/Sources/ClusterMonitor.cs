@@ -198,7 +198,7 @@ internal sealed class ClusterMonitor
         [.. HostsPassing(probe).Select(h => new IPEndPoint(IPAddress.Parse(h.Address), h.ApiPort))];
 
     private IEnumerable<HostStatus> HostsPassing(string probe) =>
-        _survey.Status.Hosts.Where(h => _probes.Answers.GetValueOrDefault((h.Name, probe), Answer.Silent) == Answer.Ok);
+        _survey.Status.Hosts.Where(h => _probes.Answers.GetValueOrDefault((h.Name, probe), Answer.None) == Answer.Ok);
 
     private sealed record Survey(ClusterStatus Status, DateTimeOffset At);
 }

@@ -39,7 +39,7 @@ internal static class LiveStatus
 
         EtcdMemberStatus Member(EtcdMemberStatus member) =>
             !answers.TryGetValue((member.Name, "etcd"), out var answer) ? member
-            : answer == Answer.Silent ? new(member.Name, member.Endpoint, false, false, 0, 0, "it does not answer")
+            : answer == Answer.None ? new(member.Name, member.Endpoint, false, false, 0, 0, "it does not answer")
             : probes.Members.GetValueOrDefault(member.Name, member) with
             {
                 CutOffFrom = probes.CutLinks.GetValueOrDefault(member.Name, member.CutOffFrom),
@@ -71,17 +71,17 @@ internal static class LiveStatus
     {
         var probed = answers
             .Where(a => a.Key.Host == host.Name && a.Key.Name != Probes.Readiness)
-            .Select(a => new ComponentStatus(a.Key.Name, 0, a.Value == Answer.Silent ? HostStatus.Unreachable : "running", 0))
+            .Select(a => new ComponentStatus(a.Key.Name, 0, a.Value == Answer.None ? HostStatus.Unreachable : "running", 0))
             .ToList();
         // A host that took the quorum with it before the dashboard started has never answered, and its Node stays Ready.
-        var etcdIsSilent = survey.Etcd.Any(m => m.Name == host.Name && m is { Healthy: false, Version: "" });
+        var etcdIsUnreachable = survey.Etcd.Any(m => m.Name == host.Name && m is { Healthy: false, Version: "" });
         return host with
         {
             State =
                 probed.Exists(c => c.State == "running") ? "running"
-                : (probed.Count > 0 || etcdIsSilent) && host.State == "running" ? HostStatus.Unreachable
+                : (probed.Count > 0 || etcdIsUnreachable) && host.State == "running" ? HostStatus.Unreachable
                 : host.State,
-            // The survey may know why a component is silent.
+            // The survey may know why a component does not answer.
             Components =
             [
                 .. probed

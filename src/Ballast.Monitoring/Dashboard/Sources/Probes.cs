@@ -20,7 +20,7 @@ internal enum Answer
     /// <summary>Any other status: the process is alive.</summary>
     Error,
 
-    Silent,
+    None,
 }
 
 /// <param name="Host">Empty for the endpoint.</param>
@@ -139,10 +139,10 @@ internal sealed class Probes(TimeProvider time, Action changed)
             catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
             {
                 cancel.ThrowIfCancellationRequested();
-                answer = Answer.Silent;
+                answer = Answer.None;
             }
             var known = Answers.TryGetValue((target.Host, target.Name), out var before);
-            if (known ? answer != before : answer != Answer.Silent)
+            if (known ? answer != before : answer != Answer.None)
             {
                 Answers[(target.Host, target.Name)] = answer;
                 changed();
@@ -187,14 +187,14 @@ internal sealed class Probes(TimeProvider time, Action changed)
         var member = Members[target.Host] = await EtcdMemberStatus.AskAsync(etcd, target.Host, target.Url, time, limit);
         return member.Healthy ? Answer.Ok
             : member.Version.Length > 0 ? Answer.Error
-            : Answer.Silent;
+            : Answer.None;
     }
 
     private async Task CheckLinksAsync(EtcdClient etcd, CancellationToken cancel)
     {
         for (; ; await Task.Delay(LinkInterval, time, cancel))
         {
-            var answering = Members.Values.Where(m => Answers.GetValueOrDefault((m.Name, "etcd")) != Answer.Silent).ToList();
+            var answering = Members.Values.Where(m => Answers.GetValueOrDefault((m.Name, "etcd")) != Answer.None).ToList();
             foreach (var member in await EtcdLinks.CheckAsync(etcd, answering, time, cancel))
                 CutLinks[member.Name] = member.CutOffFrom;
         }

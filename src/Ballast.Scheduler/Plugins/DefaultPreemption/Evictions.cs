@@ -4,7 +4,6 @@ using Ballast.Client.Events;
 using Ballast.Client.Informers;
 using Ballast.Scheduler.Framework;
 using Ballast.Scheduler.Queue;
-using k8s.Autorest;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -97,7 +96,7 @@ internal sealed class Evictions(
         {
             return await api.TryDeleteAsync(victim.Namespace, victim.Key.Name, victim.Uid, cancel) ? Outcome.Deleted : Outcome.Gone;
         }
-        catch (Exception e) when (e is HttpOperationException or HttpRequestException or IOException)
+        catch (Exception e) when (e.IsApiFailure)
         {
             log.LogWarning("Error preempting pod {Victim} for {Pod}: {Message}", victim, pod, e.ApiMessage);
             return Outcome.Failed;

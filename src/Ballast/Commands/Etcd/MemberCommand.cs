@@ -79,7 +79,7 @@ internal static class MemberCommand
             _ = cluster.Of(result).EtcdHosts;
             var which = result.GetValue(member)!;
             var time = TimeProvider.System;
-            await new SilentMember(etcd, new ConsoleSteps(time), time).WaitUntilRemovableAsync(which, cancel);
+            await new UnresponsiveMember(etcd, new ConsoleSteps(time), time).WaitUntilRemovableAsync(which, cancel);
             var removed = await new EtcdMembership(etcd, time).RemoveAsync(which, cancel);
             Console.WriteLine($"{removed.Called} ({removed.Id}) is no longer a member.");
         });

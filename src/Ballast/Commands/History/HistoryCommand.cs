@@ -6,7 +6,6 @@ using Ballast.Backups;
 using Ballast.Backups.History;
 using Ballast.Client;
 using Ballast.Commands.Etcd;
-using k8s.Autorest;
 using k8s.Models;
 
 namespace Ballast.Commands.History;
@@ -99,7 +98,7 @@ internal static class HistoryCommand
         {
             return [.. await api.Resources<V1CustomResourceDefinition>().ListDocumentsAsync(null, limit.Token)];
         }
-        catch (Exception away) when (away is HttpRequestException or HttpOperationException or OperationCanceledException)
+        catch (Exception away) when (away.IsApiFailure || away is OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
             return null;

@@ -61,9 +61,7 @@ internal static class RestrictedChecks
         const string Reason = "runAsNonRoot != true";
         if (pod.SecurityContextsWhere(context => context.Bool("runAsNonRoot") == false) is { } bad)
             return new(Reason, $"{bad} must not set securityContext.runAsNonRoot=false");
-        return Without(pod, "runAsNonRoot") is { } silent
-            ? new(Reason, $"pod or {silent} must set securityContext.runAsNonRoot=true")
-            : null;
+        return Without(pod, "runAsNonRoot") is { } unset ? new(Reason, $"pod or {unset} must set securityContext.runAsNonRoot=true") : null;
     }
 
     private static Violation? RunAsUser(CheckedPod pod) =>
@@ -72,8 +70,8 @@ internal static class RestrictedChecks
             : null;
 
     private static Violation? MissingSeccomp(CheckedPod pod) =>
-        Without(pod, "seccompProfile") is { } silent
-            ? new("seccompProfile", $"pod or {silent} must set securityContext.seccompProfile.type to \"RuntimeDefault\" or \"Localhost\"")
+        Without(pod, "seccompProfile") is { } unset
+            ? new("seccompProfile", $"pod or {unset} must set securityContext.seccompProfile.type to \"RuntimeDefault\" or \"Localhost\"")
             : null;
 
     /// <summary>The containers that neither have a setting nor inherit it from the pod.</summary>

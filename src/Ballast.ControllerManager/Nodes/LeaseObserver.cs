@@ -12,7 +12,7 @@ namespace Ballast.ControllerManager.Nodes;
 internal sealed record SeenLease(string Version, long Seen, TimeSpan Period, TimeSpan Age);
 
 /// <summary>Since when each node's Lease has not changed. One thread observes, and any may ask.</summary>
-internal sealed class LeaseSilences(ControllerContext context, ApiClient manager)
+internal sealed class LeaseObserver(ControllerContext context, ApiClient manager)
 {
     private const string Namespace = "kube-node-lease";
 
@@ -29,8 +29,16 @@ internal sealed class LeaseSilences(ControllerContext context, ApiClient manager
             return null;
         if (_seen.TryGetValue(node, out var seen) && seen.Version == lease.ResourceVersion())
             return seen;
-        var age = seen is null && context.Now - spec.RenewTime is { Ticks: > 0 } byClocks ? byClocks : TimeSpan.Zero;
-        return _seen[node] = new(lease.ResourceVersion(), context.Time.GetTimestamp(), PeriodOf(spec), age);
+
+        // Only at the first sight of a Lease do the wall clocks have to tell how old it is.
+        var age = TimeSpan.Zero;
+        var now = context.Now;
+        if (seen is null && spec.RenewTime < now)
+            age = now - spec.RenewTime.Value;
+
+        seen = new SeenLease(lease.ResourceVersion(), context.Time.GetTimestamp(), PeriodOf(spec), age);
+        _seen[node] = seen;
+        return seen;
     }
 
     public SeenLease? LastObserved(string node) => _seen.GetValueOrDefault(node);
@@ -38,12 +46,16 @@ internal sealed class LeaseSilences(ControllerContext context, ApiClient manager
     /// <summary>Forgets the nodes that are gone.</summary>
     public void KeepOnly(Store<V1Node> nodes)
     {
-        foreach (var gone in _seen.Count > nodes.Count ? _seen.Keys.Where(name => nodes.Get("", name) is null).ToList() : [])
+        if (_seen.Count <= nodes.Count)
+            return;
+        foreach (var gone in _seen.Keys.Where(name => nodes.Get("", name) is null).ToList())
             _seen.TryRemove(gone, out _);
     }
 
-    /// <summary>By a consistent read: the watch may have stalled.</summary>
-    public async Task<bool> IsUnchangedAsync(string node, SeenLease seen, CancellationToken cancel) =>
-        (await manager.Resources<V1Lease>().ListAsync(ListScope.One(Namespace, node), cancel)).Items is [var now]
-        && now.ResourceVersion() == seen.Version;
+    /// <summary>Asks the API with a consistent read, because the watch may have stalled.</summary>
+    public async Task<bool> IsUnchangedAsync(string node, SeenLease seen, CancellationToken cancel)
+    {
+        var list = await manager.Resources<V1Lease>().ListAsync(ListScope.One(Namespace, node), cancel);
+        return list.Items is [var lease] && lease.ResourceVersion() == seen.Version;
+    }
 }

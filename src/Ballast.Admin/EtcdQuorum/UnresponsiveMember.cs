@@ -7,7 +7,7 @@ namespace Ballast.Admin.EtcdQuorum;
 /// heartbeats. When a socket's buffer is full, that write hangs until it times out. A removal waits for the write, and holds up all of
 /// the leader's other messages meanwhile.
 /// </summary>
-public sealed class SilentMember(EtcdClient etcd, ISteps steps, TimeProvider time)
+public sealed class UnresponsiveMember(EtcdClient etcd, ISteps steps, TimeProvider time)
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
 

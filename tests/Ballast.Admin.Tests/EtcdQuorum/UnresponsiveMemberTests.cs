@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.Admin.Tests.EtcdQuorum;
 
-public sealed class SilentMemberTests
+public sealed class UnresponsiveMemberTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -19,7 +19,7 @@ public sealed class SilentMemberTests
     {
         var time = new HastyClock();
 
-        await SilentMember.WaitOutHangsAsync(() => Task.FromResult(Math.Min(Seconds(), writesUntil) + KeepAlives()), time, Cancel);
+        await UnresponsiveMember.WaitOutHangsAsync(() => Task.FromResult(Math.Min(Seconds(), writesUntil) + KeepAlives()), time, Cancel);
 
         Assert.InRange(Seconds(), endsAt, endsAt + 0.5);
 
@@ -49,7 +49,7 @@ public sealed class SilentMemberTests
         for (var i = 0; i < 12; i++)
             await etcd.KeyValues.CreateAsync($"/filler/{i}", new byte[1 << 20], lease: 0, Cancel);
 
-        await new SilentMember(etcd, new NoSteps(), TimeProvider.System).WaitUntilRemovableAsync(victim.Name, Cancel);
+        await new UnresponsiveMember(etcd, new NoSteps(), TimeProvider.System).WaitUntilRemovableAsync(victim.Name, Cancel);
         var removal = Stopwatch.StartNew();
         await membership.RemoveAsync(victim.Name, Cancel);
 

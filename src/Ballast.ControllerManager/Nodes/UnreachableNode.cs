@@ -5,7 +5,16 @@ using k8s.Models;
 namespace Ballast.ControllerManager.Nodes;
 
 /// <summary>The conditions of a node that no longer reports its own. Its kubelet overwrites them when it is back. No I/O.</summary>
-internal static class SilentNode
+/// <remarks>
+/// A node whose Ready condition is Unknown is one of these:
+/// <code>
+/// unheard   Many nodes are late with it, and its kubelet answers. Its pods are left alone.
+/// blamed    Any other. Its pods are marked not ready, and evicted when their tolerations end, as upstream does.
+/// dead      Blamed, and nobody reaches it. Those of its pods that may run twice are evicted at once.
+/// fenced    Blamed, and its pods that have opted in are known to have stopped.
+/// </code>
+/// </remarks>
+internal static class UnreachableNode
 {
     /// <summary>The reason of its Ready condition, once nobody reaches it.</summary>
     private const string Dead = "NodeDead";
@@ -16,7 +25,7 @@ internal static class SilentNode
     {
         public bool IsUnknown => node.Condition("Ready")?.Status == "Unknown";
 
-        /// <summary>It is Unknown, and that is held against it.</summary>
+        /// <summary>It is Unknown, and is treated as lost. An <see cref="UnheardNode"/> is Unknown too, but is spared.</summary>
         public bool IsBlamed => node.IsUnknown && !node.IsUnheard;
 
         public bool IsDead => node.Condition("Ready") is { Status: "Unknown", Reason: Dead };
@@ -26,8 +35,8 @@ internal static class SilentNode
             node.Condition("Ready") is { Status: "False", Message: { } why }
             && why.Contains("node is shutting down", StringComparison.Ordinal);
 
-        /// <summary>More than silence speaks against it, so it became Unknown before its grace period was over.</summary>
-        public bool IsGivenUp => node.IsDead || (node.IsUnknown && FencingMarks.FenceOf(node) is not null);
+        /// <summary>It was found dead or was fenced, so it may have become Unknown before its grace period was over.</summary>
+        public bool IsDeadOrFenced => node.IsDead || (node.IsUnknown && FencingMarks.FenceOf(node) is not null);
 
         /// <summary>Fencing has made sure that this pod of the node does not run.</summary>
         public bool HasFenced(V1Pod pod) =>

@@ -1,10 +1,10 @@
 namespace Ballast.ApiServer.Admission.Webhooks;
 
 /// <summary>Whether one webhook has stopped answering. Safe for concurrent use.</summary>
-internal sealed class WebhookSilence(TimeProvider time)
+internal sealed class WebhookOutage(TimeProvider time)
 {
     /// <summary>How long it is skipped after a timeout. The waits of several webhooks would add up.</summary>
-    private static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan OutageLasts = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
@@ -13,13 +13,13 @@ internal sealed class WebhookSilence(TimeProvider time)
     private long? _answered;
     private long? _probed;
 
-    /// <summary>Null unless it is silent.</summary>
+    /// <summary>Null unless it is unavailable.</summary>
     public string? Reason
     {
         get
         {
             lock (_lock)
-                return _timeout is { } last && time.GetElapsedTime(last.At) < SilentFor ? last.Reason : null;
+                return _timeout is { } last && time.GetElapsedTime(last.At) < OutageLasts ? last.Reason : null;
         }
     }
 
