@@ -35,6 +35,18 @@ public sealed class BuildScriptTests
     }
 
     [Theory]
+    [InlineData("true", 1)]
+    [InlineData("ballast up", 1)]
+    [InlineData("ballast init", 0)]
+    [InlineData("ballast init; touch -d tomorrow src/new", 1)]
+    public async Task A_check_accepts_only_a_precompiled_build_of_the_latest_sources(string commands, int code)
+    {
+        var result = await ScratchScript.RunAsync($"{Checkout}unset BALLAST_PACKAGE; {commands}; eng/build --check");
+
+        Assert.Equal((code, code == 1), (result.Code, result.Output.Contains("run eng/build first", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("eng/publish v1.2.0 dist", @"^release create v1.2.0 .* --notes new \S+/SHA256SUMS \S+/ballast.deb$")]
     [InlineData("eng/publish v1.3.0 dist", "^eng/publish: .* its tag must be v1.2.0, and not v1.3.0$")]
     [InlineData("echo >>dist/ballast.deb; eng/publish v1.2.0 dist", "did NOT match$")]

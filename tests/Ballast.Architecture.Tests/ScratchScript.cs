@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Ballast.Architecture.Tests;
 
-/// <summary>Runs a shell script in an empty folder, with the repository's path in <c>$0</c>.</summary>
+/// <summary>Runs a shell script in an empty folder. <c>$0</c> is the repository, and <c>$BUILT_AS</c> Debug or Release.</summary>
 internal static class ScratchScript
 {
     public static async Task<(string Output, int Code)> RunAsync(string script)
@@ -12,6 +12,7 @@ internal static class ScratchScript
             new ProcessStartInfo("timeout", ["300", "bash", "-ec", Prelude + script, Repository.Root.FullName])
             {
                 RedirectStandardOutput = true,
+                Environment = { ["BUILT_AS"] = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name },
             }
         )!;
         var output = await shell.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);

@@ -18,7 +18,7 @@ public sealed class TestScriptTests
         cat >bin/dotnet <<'END'
         #!/bin/bash
         case "$*" in
-          *TestReport.dll*) exec "$DOTNET" "$REPOSITORY/$1" "${@:2}" ;;
+          *TestReport.dll*) exec "$DOTNET" "$REPOSITORY/${1/Release/$BUILT_AS}" "${@:2}" ;;
           *install-packages*) shift; echo "$*"; exit ;;
           *"-list classes"*"-trait Shares=OneCluster") echo Ballast.Integration.Tests.SharedTests; exit ;;
           *"-list classes"*"-trait Shares="*) exit ;;
@@ -61,7 +61,8 @@ public sealed class TestScriptTests
         var ran = RunsIn(output);
         Assert.Equal((runs, 0), (string.Join(' ', ran), code));
         var installed = Regex.Match(output, "install-packages (.*)").Groups[1].Value;
-        Assert.Equal(ran.Contains("Etcd") ? "etcd-client etcd-server shellcheck" : "shellcheck", installed);
+        var etcd = ran.Contains("Etcd") ? "etcd-client etcd-server " : "";
+        Assert.Equal(ran.Contains("Architecture") ? $"{etcd}shellcheck" : "", installed);
         string[] all = ["Architecture", "Cel", "Etcd", "Samples"];
         Assert.Contains($"Left out: {string.Join(", ", all.Except(ran))}.", output, StringComparison.Ordinal);
     }

@@ -13,8 +13,11 @@ public sealed class RestoredFencingTests
 {
     private const string Remediations = "configmaps/kube-system/ballast-remediation";
 
+    /// <summary>Debug or Release.</summary>
+    private static readonly string Configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
+
     private static readonly string Program = Path.GetFullPath(
-        $"../../../../../src/Ballast/bin/Release/net10.0/{RuntimeInformation.RuntimeIdentifier}/ballast",
+        $"../../../../../src/Ballast/bin/{Configuration}/net10.0/{RuntimeInformation.RuntimeIdentifier}/ballast",
         AppContext.BaseDirectory
     );
 

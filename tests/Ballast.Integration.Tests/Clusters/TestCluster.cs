@@ -32,7 +32,7 @@ public sealed class TestCluster : IAsyncDisposable
     public IReadOnlyDictionary<string, string>? Environment { get; set; }
 
     /// <summary>The built program.</summary>
-    public static string Program { get; } = FindProgram();
+    public static string Program => BuiltProgram.Path;
 
     public static Task<TestCluster> UpAsync(params string[] options) => UpWithAsync(Program, options);
 
@@ -268,18 +268,4 @@ public sealed class TestCluster : IAsyncDisposable
             input,
             TimeSpan.FromSeconds(150)
         );
-
-    private static string FindProgram()
-    {
-        var link = System.Environment.GetEnvironmentVariable("BALLAST_PACKAGE") is { Length: > 0 } ? "package" : "ballast";
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            var program = Path.Combine(folder.FullName, $"out/{link}/ballast");
-            if (File.Exists(program))
-                return new FileInfo(program) is var file && Directory.ResolveLinkTarget(Path.GetDirectoryName(program)!, true) is { } build
-                    ? Path.Combine(build.FullName, file.Name)
-                    : program;
-        }
-        throw new InvalidOperationException("the program is not built: run the tests with ./ballast test");
-    }
 }

@@ -12,7 +12,7 @@ public sealed class KernelWireGuardTests
         """;
 
     private const string Check = """
-        export HOME=/root PATIENCE=10 DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0
+        export HOME=/root LONG=1 PATIENCE=10 DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0
         modprobe br_netfilter
         /srv/dotnet/dotnet /srv/tests/Ballast.Proxy.Tests.dll -noColor -failSkips -parallel none -class '*.WireGuard.*'
         echo "fact: passed with" /sys/module/wireguar?
