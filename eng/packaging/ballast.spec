@@ -2,6 +2,10 @@
 %global __os_install_post %{nil}
 %global _build_id_links none
 %global _binary_payload w3.gzdio
+# Neither the time nor the machine of the build goes into the package.
+%global use_source_date_epoch_as_buildtime 1
+%global clamp_mtime_to_source_date_epoch 1
+%global _buildhost localhost
 
 Name: ballast-@VERSION@
 Version: %{number}

@@ -21,6 +21,17 @@ public sealed class PackageTests : IDisposable
         await InstallAndStartAsync($"{_folder}/clone");
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task One_program_packed_twice_gives_the_same_files()
+    {
+        string[] formats = ["--format=tar", "--format=deb", "--format=rpm", "--format=tool"];
+        await PackAsync(ConsoleCommand.Root(), $"{_folder}/first", formats);
+        await PackAsync(ConsoleCommand.Root(), $"{_folder}/second", formats);
+
+        Assert.Equal(File.ReadLines($"{_folder}/first/SHA256SUMS"), File.ReadLines($"{_folder}/second/SHA256SUMS"));
+    }
+
     [Theory]
     [InlineData("--output is missing")]
     [InlineData("\"x86\" is not one of amd64, arm64", "--output=unused", "--arch", "x86")]
@@ -34,13 +45,19 @@ public sealed class PackageTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private async Task InstallAndStartAsync(string checkout)
+    /// <returns>The path of the last package.</returns>
+    private static async Task<string> PackAsync(string checkout, string output, params string[] formats)
     {
         var architecture = (await Shell.RunAsync("dpkg", ["--print-architecture"])).Output.Trim();
-        string[] arguments = ["package", "--output", $"{_folder}/dist", "--arch", architecture, "--format", "deb", "--no-native"];
+        string[] arguments = ["package", "--output", output, "--arch", architecture, "--no-native", .. formats];
         // Clusters run without the public CAs, which a first build needs for NuGet.
         string[] command = ["-u", "SSL_CERT_FILE", "-u", "SSL_CERT_DIR", $"{checkout}/ballast", .. arguments];
-        var package = (await Shell.RunAsync("env", command, limit: TimeSpan.FromMinutes(20))).MustSucceed().Lines[^1];
+        return (await Shell.RunAsync("env", command, limit: TimeSpan.FromMinutes(20))).MustSucceed().Lines[^1];
+    }
+
+    private async Task InstallAndStartAsync(string checkout)
+    {
+        var package = await PackAsync(checkout, $"{_folder}/dist", "--format=deb");
         (await Shell.RunAsync("env", ["-C", $"{_folder}/dist", "sha256sum", "--check", "SHA256SUMS"])).MustSucceed();
         (await Shell.RunAsync("dpkg-deb", ["--extract", package, _folder], limit: TimeSpan.FromMinutes(2))).MustSucceed();
 
