@@ -3,6 +3,7 @@ using Ballast.Integration.Tests.Clusters;
 namespace Ballast.Integration.Tests.Applications;
 
 /// <summary>Upstream's own plugins, built from its source without cgo, as pods. Environment variables have their paths.</summary>
+[Trait("Category", "Long")]
 public sealed class DeviceTests(ContainerCluster fixture) : ApplicationTest(fixture)
 {
     private const string Worker = "worker-1";

@@ -1,0 +1,8 @@
+result: passed
+passed: 3
+failed: 0
+skipped: 0
+minutes: 6
+commit: "4167ad4d"
+package: 0.12.0-g4167ad4d
+build: native

@@ -1,0 +1,8 @@
+result: passed
+passed: 2
+failed: 0
+skipped: 0
+minutes: 10
+commit: "f59bff04"
+package: 0.12.0-gcac5a7bc
+build: native

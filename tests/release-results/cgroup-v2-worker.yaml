@@ -1,0 +1,8 @@
+result: passed
+passed: 5
+failed: 0
+skipped: 0
+minutes: 9
+commit: "099aaeef"
+package: 0.12.0-gb246e0e4
+build: native

@@ -1,0 +1,8 @@
+result: passed
+passed: 1
+failed: 0
+skipped: 0
+minutes: 10
+commit: "a1f5534e"
+package: 0.12.0-ga1f5534e
+build: native

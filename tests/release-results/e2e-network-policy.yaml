@@ -1,0 +1,8 @@
+result: passed
+passed: 1
+failed: 0
+skipped: 0
+minutes: 11
+commit: "398c979a"
+package: 0.12.0-gcac5a7bc
+build: native

@@ -1,0 +1,8 @@
+result: passed
+passed: 1
+failed: 0
+skipped: 0
+minutes: 3
+commit: "36e94071"
+package: 0.12.0-gb246e0e4
+build: native

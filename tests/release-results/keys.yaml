@@ -1,0 +1,8 @@
+result: passed
+passed: 2
+failed: 0
+skipped: 0
+minutes: 8
+commit: "c3cf6fff"
+package: 0.12.0-gc340d709
+build: native
