@@ -45,6 +45,7 @@ internal sealed class ServiceRules(ProxyOptions options)
             new NftSet(ip, "masqueraded", destination),
             new NftSet(ip, "masqueraded-from-node", destination),
             new NftSet(ip, "no-endpoints", destination),
+            new NftSet(ip, "has-endpoints", destination),
             new NftSet(ip, "cluster-ips", $"type {ip.AddressType}"),
             new NftSet(ip, "pool-ips", $"type {ip.AddressType}"),
             new NftSet(ip, "hairpins", $"type {ip.AddressType} . {ip.AddressType}"),
@@ -76,6 +77,9 @@ internal sealed class ServiceRules(ProxyOptions options)
             yield return new NftElement(ip, "no-endpoints", key);
             yield break;
         }
+        // Only for addresses that are nothing but a Service's. An external IP may be that of its own endpoint, on the host's network.
+        if (!frontend.IsExternal || frontend.IsOfPool)
+            yield return new NftElement(ip, "has-endpoints", key);
         if (frontend.ExternalEndpoints is null && (frontend.IsExternal || options.MasqueradeAll))
             yield return new NftElement(ip, "masqueraded", key);
         if (frontend.ExternalEndpoints is not null)
@@ -125,11 +129,16 @@ internal sealed class ServiceRules(ProxyOptions options)
     }
 
     /// <summary>Runs after translation: a packet that still has the address of a Service has nowhere to go.</summary>
+    /// <remarks>
+    /// If that Service has endpoints, the packet was under way during a commit, and has missed the translation of both the old rules and
+    /// the new. It is dropped, so that the client sends it again. A refusal would fail the connection.
+    /// </remarks>
     private IEnumerable<NftChain> Filter(IPFamily ip, IEnumerable<IPNetwork> serviceRanges)
     {
         List<string> rules =
         [
             $"{Key(ip)} @no-endpoints goto refuse",
+            $"{Key(ip)} @has-endpoints ct status & dnat == 0 drop",
             $"{ip} daddr @cluster-ips goto refuse",
             $"{ip} daddr @pool-ips {HasPorts} goto refuse",
             .. serviceRanges.Select(range => $"{ip} daddr {range.InRule} drop"),
