@@ -31,8 +31,6 @@ internal sealed record Suspicion(V1Node Node, FencingPromise Promise, SeenLease 
 /// </remarks>
 internal sealed class FenceVerifier(ControllerContext context, NodeAccess access, LeaseObserver leases, OutOfService service)
 {
-    private const string Reason = "it has lost the API, which its peers have";
-
     private static readonly TimeSpan Lateness = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
@@ -83,7 +81,7 @@ internal sealed class FenceVerifier(ControllerContext context, NodeAccess access
         var refusePermits = absence.LeftBehindSince is { } since && _time.GetElapsedTime(since) >= CatchingUp;
         if (refusePermits && !absence.IsAllowed)
         {
-            absence.IsAllowed = await service.MayBeginAsync(node, Reason, cancel);
+            absence.IsAllowed = await service.MayBeginAsync(node, "it has lost the API, which its peers have", cancel);
             if (!absence.IsAllowed)
                 return;
         }
@@ -171,7 +169,10 @@ internal sealed class FenceVerifier(ControllerContext context, NodeAccess access
         var node = await service.ReadAsync(suspicion.Node, cancel);
         if (node.GetAnnotation(FencingPromise.Annotation) != suspicion.Absence.Promise || FencingMarks.FenceOf(node) is not null)
             return;
-        if (suspicion.Absence.IsAllowed || await service.MayBeginAsync(node, Reason, cancel))
+        if (
+            suspicion.Absence.IsAllowed
+            || await service.MayBeginAsync(node, "it has lost the API, and gets no permits from its peers", cancel)
+        )
             await service.BeginAsync(node, FencingMarks.SelfFenced, cancel);
     }
 }
