@@ -24,14 +24,6 @@ namespace Ballast.Backups.Proofs;
 /// <param name="random">Draws the sample.</param>
 public sealed class SnapshotProof(string program, string scratch, ISteps steps, TimeProvider time, Random random)
 {
-    /// <summary>The random sample size per resource.</summary>
-    private const int ObjectsOfEach = 3;
-
-    private const int MostObjects = 200;
-
-    /// <summary>Kept by the API server for itself, and served by none of its paths.</summary>
-    private static readonly string[] Internal = ["ranges/", "masterleases/", "peerserverleases/", "ballast/"];
-
     /// <summary>
     /// Where a snapshot file has its objects; a backup tells that itself. Keys that are not below it are another program's, and are only
     /// counted.
@@ -290,14 +282,9 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
         return null;
     }
 
-    /// <summary>Up to three objects of each resource, so that rare ones are covered too, but no more than 200 in all.</summary>
     private List<(string Key, JsonObject Object, long ModRevision)> Sample(SnapshotContents contents, string registry)
     {
-        var names = contents
-            .Names.Where(name => IsObject(name, registry))
-            .GroupBy(name => ResourceOf(name, registry))
-            .SelectMany(resource => random.GetItems(resource.ToArray(), ObjectsOfEach).Distinct())
-            .Take(MostObjects);
+        var names = ProofSample.Draw(contents.Names, registry, random);
 
         List<(string Key, JsonObject Object, long ModRevision)> sample = [];
         foreach (var (name, value) in contents.ValuesOf(names))
@@ -312,21 +299,6 @@ public sealed class SnapshotProof(string program, string scratch, ISteps steps, 
             sample.Add((key, stored, value.ModRevision));
         }
         return sample;
-    }
-
-    private static bool IsObject(string key, string registry) =>
-        key.StartsWith(registry, StringComparison.Ordinal)
-        && !Internal.Any(own => key.StartsWith(registry + own, StringComparison.Ordinal));
-
-    /// <summary>
-    /// <c>/registry/pods/default/web</c> → <c>pods</c>; <c>/registry/services/specs/default/web</c> → <c>services/specs</c>.
-    /// </summary>
-    private static string ResourceOf(string key, string registry)
-    {
-        var parts = key[registry.Length..].Split('/');
-        return parts.Length > 2 && (parts[0].Contains('.', StringComparison.Ordinal) || parts[0] == "services")
-            ? $"{parts[0]}/{parts[1]}"
-            : parts[0];
     }
 
     private sealed record Subject(
