@@ -25,6 +25,9 @@ internal sealed class AcceptedDifferences(IEnumerable<string> patterns)
         @"^event StatefulSet/.* SuccessfulUpdate ",
         // If upstream loses a status to a conflict while no pod exists, it takes the rollout for complete.
         @"^deployments/\S* Recreate \.status\.conditions\[Progressing\]",
+        // A rollout counts as progressing once a status has more updated pods than the last. If the one with none is lost, none has.
+        @"^deployments/.*\[Progressing\]\.reason=(NewReplicaSetCreated|FoundNewReplicaSet|ReplicaSetUpdated)$",
+        @"^deployments/.*\[Progressing\]\.message=(Created new|Found new|.* is progressing\.$)",
         // A budget that cannot be counted has seen its spec here, so that an eviction is told why it is refused.
         @"^poddisruptionbudgets/.*observedGeneration=",
         // It is speed whether a budget sees a pod without its controller.
