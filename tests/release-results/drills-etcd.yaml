@@ -2,7 +2,8 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 10
-commit: "c121022b"
-package: 0.12.0-ge54e3741
+minutes: 11
+commit: "0382ff55"
+package: 0.13.0-g82a0c0aa
 build: native
+sha256: e19bad2e9f6b62b5822cb651b96338a8cffb06c1af798b9ecdba89ca69dae525
