@@ -51,6 +51,11 @@ public sealed class RestoreTests(RestoreTests.Fixture fixture, ITestOutputHelper
         await _cluster.KubectlAsync("create", "configmap", "kept");
         var revision = await RevisionAsync();
         await LoseAsync("control-plane-2", "control-plane-3");
+        var mistyped = await _cluster.BallastAsync("etcd", "recover", "--from", "control-plane-9", "--yes");
+        Assert.Contains("is neither a snapshot file nor a host", mistyped.Error, StringComparison.Ordinal);
+        var empty = await _cluster.BallastAsync("etcd", "recover", "--from", "control-plane-2", "--yes");
+        Assert.Contains("has no readable etcd data; nothing was touched", empty.Error, StringComparison.Ordinal);
+        Assert.Contains("control-plane-1 has some", empty.Error, StringComparison.Ordinal);
         var seed = Seed.OfThisRun();
         var random = new Random(seed);
         await KilledAsync(random, "etcd", "recover", "--from", "control-plane-1", "--yes");
