@@ -16,7 +16,7 @@ jobs:
     with:
       release: true
 
-  # Nothing is built here: it publishes the files that the gate has tested.
+  # Nothing is built here: it publishes the .deb that the gate has tested, and the packages that were built with it.
   publish:
     needs: [tests, gate]
     runs-on: ubuntu-24.04

@@ -38,7 +38,8 @@ public sealed class BuildScriptTests
     [InlineData("true", 1)]
     [InlineData("ballast up", 1)]
     [InlineData("ballast init", 0)]
-    [InlineData("ballast init; touch -d tomorrow src/new", 1)]
+    [InlineData("touch src/a; ballast init; touch -d tomorrow src/a", 1)]
+    [InlineData("touch src/a; ballast init; rm src/a", 1)]
     public async Task A_check_accepts_only_a_precompiled_build_of_the_latest_sources(string commands, int code)
     {
         var result = await ScratchScript.RunAsync($"{Checkout}unset BALLAST_PACKAGE; {commands}; eng/build --check");

@@ -47,7 +47,12 @@ public sealed partial class ReleaseGateTests
         "git rm -q src/Ballast.Etcd/A.cs",
         "drills: the program has changed, suite: the program has changed, etcd: what it covers has changed"
     )]
-    [InlineData("echo >>tests/QuorumTests.cs", "etcd: its tests have changed")]
+    [InlineData(
+        "echo >>tests/QuorumTests.cs",
+        "drills: its tests have changed, suite: its tests have changed, etcd: its tests have changed"
+    )]
+    [InlineData("touch tests/OtherTests.cs", "drills: its tests have changed, suite: its tests have changed")] // They name no test.
+    [InlineData("echo '  OtherTests' >>eng/release-shards", "etcd: its tests have changed")]
     [InlineData("package b", "drills: it tested another package, suite: it tested another package")]
     [InlineData("package b; SUITE=", "drills: it tested another package")]
     [InlineData("BALLAST_PACKAGE= eng/release drills", "drills: it did not test a native package")]
@@ -100,6 +105,7 @@ public sealed partial class ReleaseGateTests
     [InlineData("eng/release --set", "set BALLAST_PACKAGE", 2)]
     [InlineData("eng/release drils", "there is no shard \"drils\"", 2)]
     [InlineData("touch New.cs; eng/release drills", "the work tree has changes", 2)]
+    [InlineData("rm -r .git/objects; GIT_CEILING_DIRECTORIES=${PWD%/*} eng/release drills", "git cannot read this checkout", 2)]
     [InlineData("MEANWHILE='touch New.cs' eng/release drills", "changed while drills ran", 2)]
     [InlineData("package a share/UNCOMMITTED; eng/release drills", "built with uncommitted changes", 2)]
     public async Task It_runs_what_is_chosen_and_only_on_a_commit(string command, string words, int code)
@@ -130,7 +136,7 @@ public sealed partial class ReleaseGateTests
     public void What_shards_cover_exists()
     {
         var sources = Repository
-            .Files(new DirectoryInfo(Path.Combine(Repository.Root.FullName, "src")))
+            .Files(Repository.Root)
             .Select(file => Regex.Replace(Repository.RelativePath(file), @"^src/(Ballast\.)?", ""))
             .Append("everything")
             .ToList();
@@ -138,7 +144,7 @@ public sealed partial class ReleaseGateTests
             from line in Regex.Matches(Shards, "(?m)(?<=^ +covers: ).*")
             from prefix in line.Value.Split(' ')
             where !sources.Exists(source => source.StartsWith(prefix, StringComparison.Ordinal))
-            select $"eng/release-shards covers {prefix}, which is not below src"
+            select $"eng/release-shards covers {prefix}, which is not there"
         );
     }
 

@@ -17,7 +17,9 @@ public sealed class ReleaseUpgradeTests
         kept=$HOME/.cache/ballast/releases/$2; echo "$kept/ballast"
         [ ! -e "$kept" ] || exit 0
         rm -rf "$kept.new"; git clone --quiet --shared --no-checkout "$1" "$kept.new"
-        cd "$kept.new"; git checkout --quiet "$2"; BALLAST_PACKAGE= eng/build >&2
+        # Clusters run without the public CAs, which a first build needs for NuGet.
+        unset BALLAST_PACKAGE SSL_CERT_FILE SSL_CERT_DIR
+        cd "$kept.new"; git checkout --quiet "$2"; eng/build >&2
         mv "$(readlink -f out/ballast)" "$kept"; rm -rf "$kept.new"
         """;
 
