@@ -71,6 +71,7 @@ public sealed partial record ConsoleCommand(string Where, string Program, IReadO
         }
         var words = Word()
             .Matches(line)
+            .TakeWhile(m => !m.Value.StartsWith('>')) // A redirection is for the shell.
             .Select(m => m.Value.Replace("'", "", StringComparison.Ordinal).Replace("\"", "", StringComparison.Ordinal))
             .ToArray();
         yield return new(where, words[0] is "./ballast" ? "ballast" : words[0], words[1..]);
