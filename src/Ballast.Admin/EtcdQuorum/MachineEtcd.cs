@@ -44,21 +44,16 @@ public sealed class MachineEtcd
         _hasApiServer ? new(Flag("etcd-cafile"), Flag("etcd-certfile"), Flag("etcd-keyfile")) : ClusterEtcd.TlsOf(_host.Paths);
 
     /// <summary>The members named in this host's manifest, as of when it joined.</summary>
-    public IReadOnlyList<Uri> Named
+    public IReadOnlyList<Uri> Named => [.. Servers.Union(InitialMembers(_layout))];
+
+    /// <summary>The client URLs of the members in etcd's <c>--initial-cluster</c>. No other file of the host is read.</summary>
+    public static IEnumerable<Uri> InitialMembers(ControlPlaneLayout layout)
     {
-        get
+        var members = layout.FlagOf("etcd", "initial-cluster") ?? "";
+        foreach (var member in members.Split(',', StringSplitOptions.RemoveEmptyEntries))
         {
-            var members = _layout.FlagOf("etcd", "initial-cluster") ?? "";
-            return
-            [
-                .. Servers
-                    .Concat(
-                        members
-                            .Split(',', StringSplitOptions.RemoveEmptyEntries)
-                            .Select(m => new Uri($"https://{new Uri(m[(m.IndexOf('=', StringComparison.Ordinal) + 1)..]).Host}:2379"))
-                    )
-                    .Distinct(),
-            ];
+            var peerUrl = new Uri(member[(member.IndexOf('=', StringComparison.Ordinal) + 1)..]);
+            yield return new($"https://{peerUrl.Host}:2379");
         }
     }
 

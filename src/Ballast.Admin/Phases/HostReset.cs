@@ -215,7 +215,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         // A witness may be the last host, with no API left to ask.
         var known =
             api is null || paths.RunsOnlyEtcd
-                ? new MachineEtcd(HostIdentity.Read(paths), time).Named
+                ? [.. MachineEtcd.InitialMembers(new(paths))]
                 : await ClusterEtcd.MembersOfAsync(api, member, cancel);
         using var etcd = ClusterEtcd.Connect([.. known, own], paths, time);
         var listed = (await etcd.Members.ListAsync(cancel)).SelectMany(m => m.ClientUrls).Select(u => new Uri(u));

@@ -52,6 +52,19 @@ public sealed class ResetQuorumTests
         Assert.Contains("may still count this member", Assert.Single(_steps.Warnings), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_member_whose_host_has_lost_the_kubelets_files_still_leaves()
+    {
+        await using var quorum = await KeptQuorum.StartAsync();
+        var leaving = await quorum.FollowerAsync();
+        AtomicFile.Write(leaving.Paths.EtcdHostConfiguration, "", AtomicFile.Secret);
+
+        await new HostReset(leaving.Paths, _steps, TimeProvider.System).RunAsync(force: false, TestContext.Current.CancellationToken);
+
+        Assert.False(Directory.Exists(leaving.Data));
+        await KeptQuorum.UntilAsync(async () => await quorum.MembersAsync() is [{ Healthy: true }, { Healthy: true }] ? null : "not two");
+    }
+
     /// <returns>Null if the host was reset.</returns>
     private async Task<string?> RefusalAsync(KeptHost host, bool force)
     {

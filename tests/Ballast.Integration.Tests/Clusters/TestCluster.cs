@@ -9,8 +9,7 @@ namespace Ballast.Integration.Tests.Clusters;
 
 /// <summary>
 /// A cluster of real processes, made by the built program as a user makes it: <c>ballast up</c> in a folder of its own. Whatever a test
-/// does to it, disposing of it
-/// ends every process.
+/// does to it, disposing of it ends every process.
 /// </summary>
 public sealed class TestCluster : IAsyncDisposable
 {
@@ -37,8 +36,12 @@ public sealed class TestCluster : IAsyncDisposable
     public static Task<TestCluster> UpAsync(params string[] options) => UpWithAsync(Program, options);
 
     /// <summary>A cluster whose hosts run another build. Commands other than <c>up</c> are still this one's.</summary>
-    public static Task<TestCluster> UpWithAsync(string program, params string[] options) =>
-        UpInAsync(DataFolder.Create(FolderPrefix), program, options);
+    public static Task<TestCluster> UpWithAsync(string program, params string[] options)
+    {
+        // A stale build is refused now, because it could not take the cluster down later.
+        _ = Program;
+        return UpInAsync(DataFolder.Create(FolderPrefix), program, options);
+    }
 
     /// <summary>A cluster that is never in a tmpfs: for faults of the disk, and for containers' file systems.</summary>
     public static Task<TestCluster> UpOnDiskAsync(params string[] options) =>
