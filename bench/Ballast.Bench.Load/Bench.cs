@@ -122,7 +122,10 @@ internal sealed class Bench(ApiTarget target, ServerProcesses processes, BenchOp
         catch (Exception failure) when (failure is ApiException or HttpRequestException or OperationCanceledException or IOException)
         {
             if (failure is not ApiException { Code: HttpStatusCode.NotFound or HttpStatusCode.Conflict })
-                await Console.Error.WriteLineAsync($"ballast bench: {path} could not be removed: {failure.Message}");
+                await Console.Error.WriteLineAsync(
+                    $"ballast bench: {path} could not be removed: {failure.Message}",
+                    CancellationToken.None
+                );
         }
     }
 

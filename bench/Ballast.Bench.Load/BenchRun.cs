@@ -47,7 +47,7 @@ internal sealed class BenchRun(Programs programs, BenchOptions options)
             await suite.RunAsync(programs, options, results, cancel);
             page?.Write(results.Rows(), machine);
         }
-        await Console.Error.WriteLineAsync($"all took {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s");
+        await Console.Error.WriteLineAsync($"all took {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s", CancellationToken.None);
     }
 
     private bool IsWanted(Work work, bool byDefault) => options.Only.Count == 0 ? byDefault : options.Includes(work);
@@ -124,7 +124,8 @@ internal sealed class BenchRun(Programs programs, BenchOptions options)
         if (Version.TryParse(etcd, out var version) && version < (version.Minor < 5 ? new Version(3, 4, 31) : new Version(3, 5, 13)))
             await Console.Error.WriteLineAsync(
                 $"! with etcd {etcd}, upstream does not serve consistent lists from its cache, which flatters Ballast: "
-                    + "put etcd 3.5.13 or later first in PATH"
+                    + "put etcd 3.5.13 or later first in PATH",
+                CancellationToken.None
             );
     }
 

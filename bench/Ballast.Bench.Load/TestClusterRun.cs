@@ -23,7 +23,7 @@ internal static class TestClusterRun
         List<Start[]> whole = [];
         for (var round = 1; round <= Rounds; round++)
         {
-            await Console.Error.WriteLineAsync($"round {round} of {Rounds}");
+            await Console.Error.WriteLineAsync($"round {round} of {Rounds}", CancellationToken.None);
             await using (var server = await StandaloneServer.StartAsync(programs, [], etcdTls: false, cancel))
                 theirs.Add(new(server.TimeToReady.TotalSeconds, server.Processes.Sum(p => p.Process.Cpu?.TotalSeconds ?? 0)));
             alone.Add(await StartsAsync(new(startTime, "--api-server-only"), cancel));

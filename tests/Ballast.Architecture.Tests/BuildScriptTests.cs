@@ -116,10 +116,10 @@ public sealed class BuildScriptTests
         var (output, _) = await ScratchScript.RunAsync(
             """
             cp "$0/Directory.Build.targets" .
-            echo '<Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup></Project>' >a.csproj
+            echo '<Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup></Project>' >a.csproj
             build() {
               touch before; dotnet msbuild -v:quiet -nologo -nodeReuse:false -p:RunAnalyzers="$@"
-              [ obj/Debug/net10.0/a.dll -nt before ] && echo compiled || echo kept
+              [ obj/Debug/net11.0/a.dll -nt before ] && echo compiled || echo kept
             }
             echo 'class A;' >a.cs; build true -restore; build false; build true
             echo 'class B;' >a.cs; build false; build true

@@ -46,16 +46,16 @@ internal sealed class Pass
     /// <summary>A failure of any kind is this work's result, and does not keep the next from being measured.</summary>
     public async Task MeasureAsync(Work work, Func<Task<Figures>> measure, CancellationToken cancel)
     {
-        await Console.Error.WriteLineAsync($"  {work.Title}");
+        await Console.Error.WriteLineAsync($"  {work.Title}", CancellationToken.None);
         try
         {
             var figures = await measure();
             Add(work, figures);
-            await Console.Error.WriteLineAsync($"    {Report.WithUnit(figures.In(work.Unit), work)}");
+            await Console.Error.WriteLineAsync($"    {Report.WithUnit(figures.In(work.Unit), work)}", CancellationToken.None);
         }
         catch (Exception failure) when (!cancel.IsCancellationRequested)
         {
-            await Console.Error.WriteLineAsync($"    failed: {failure.Message}");
+            await Console.Error.WriteLineAsync($"    failed: {failure.Message}", CancellationToken.None);
             FailRest([work], failure);
         }
     }

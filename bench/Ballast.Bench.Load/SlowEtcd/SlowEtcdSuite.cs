@@ -29,7 +29,7 @@ internal sealed class SlowEtcdSuite : Suite
         foreach (var slowness in Slowness.All)
         {
             await Task.WhenAll(planes.Select(plane => plane.RecoverAsync(cancel)));
-            await Console.Error.WriteLineAsync($"  {slowness.Work.Title}");
+            await Console.Error.WriteLineAsync($"  {slowness.Work.Title}", CancellationToken.None);
             await Task.WhenAll([slowness.InjectAsync(etcd, cancel), .. planes.Select(plane => plane.ObserveAsync(slowness, cancel))]);
         }
     }

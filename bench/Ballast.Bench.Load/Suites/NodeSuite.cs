@@ -117,7 +117,7 @@ internal sealed class NodeSuite(bool measuresRest) : Suite
 
     private static async Task SettleAndMeasureAsync(Func<AtRest> subjects, BenchOptions options, CancellationToken cancel)
     {
-        await Console.Error.WriteLineAsync($"  at rest, for {options.Rest.TotalSeconds} s");
+        await Console.Error.WriteLineAsync($"  at rest, for {options.Rest.TotalSeconds} s", CancellationToken.None);
         await Task.Delay(options.Rest * 2 / 3, cancel);
         await subjects().MeasureAsync(options.Rest / 3, cancel);
     }

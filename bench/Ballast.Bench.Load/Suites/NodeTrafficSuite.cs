@@ -59,7 +59,7 @@ internal sealed class NodeTrafficSuite : Suite
             await theirs.TakeOverAsync(cluster, cancel);
             workers.Add((cluster.Host("worker-2"), results.Upstream));
         }
-        await Console.Error.WriteLineAsync($"  at rest, for {(Settling + window).TotalSeconds} s");
+        await Console.Error.WriteLineAsync($"  at rest, for {(Settling + window).TotalSeconds} s", CancellationToken.None);
         await Task.Delay(Settling, cancel);
 
         foreach (var (worker, _) in workers)

@@ -29,7 +29,7 @@ internal abstract class Suite
     )
     {
         var started = Stopwatch.GetTimestamp();
-        await Console.Error.WriteLineAsync(title);
+        await Console.Error.WriteLineAsync(title, CancellationToken.None);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(Timeout);
         try
@@ -41,10 +41,10 @@ internal abstract class Suite
             var reason = deadline.IsCancellationRequested
                 ? new WorkloadException($"not done after {Timeout.TotalMinutes} minutes")
                 : failure;
-            await Console.Error.WriteLineAsync($"  failed: {reason.Message}");
+            await Console.Error.WriteLineAsync($"  failed: {reason.Message}", CancellationToken.None);
             pass.FailRest(works, reason);
         }
-        await Console.Error.WriteLineAsync($"{title}: took {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s");
+        await Console.Error.WriteLineAsync($"{title}: took {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s", CancellationToken.None);
     }
 }
 

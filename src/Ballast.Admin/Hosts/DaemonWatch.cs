@@ -1,3 +1,5 @@
+using Ballast.ComponentBase.Waiting;
+
 namespace Ballast.Admin.Hosts;
 
 /// <summary>
@@ -61,7 +63,7 @@ internal sealed class DaemonWatch(HostPaths paths, string daemon, TimeProvider t
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var working = work(stop.Token);
-        while (await Task.WhenAny(working, Task.Delay(LookEvery, time, CancellationToken.None)) != working)
+        while (!await working.EndsWithinAsync(LookEvery, time))
         {
             if (Look() is not { } failure)
                 continue;

@@ -44,7 +44,7 @@ internal sealed class RelayedPermits(Func<EtcdClient> connect, HostPaths paths, 
             if (!await poll.UntilAsync(async () => Read(await etcd.KeyValues.GetAsync(key, cancel)) is { IsGranted: true }, cancel))
                 throw new ClusterException("no control plane has allowed it") { Hint = "the log of a control plane's kubelet says why" };
             var working = work(cancel);
-            while (await Task.WhenAny(working, Task.Delay(RenewEvery, time, CancellationToken.None)) != working)
+            while (!await working.EndsWithinAsync(RenewEvery, time))
                 await RenewAsync();
             await working;
         }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Ballast.Admin.LoadBalancers;
 using Ballast.ApiMachinery.Serialization;
 using Ballast.ComponentBase.Http;

@@ -40,7 +40,7 @@ internal static class Escapes
         if (isRaw || !content.Contains('\\', StringComparison.Ordinal))
             return content;
         var text = new StringBuilder();
-        Walk(content, c => text.Append(c), code => text.Append(ToRune(code).ToString()));
+        Walk(content, c => text.Append(c), code => text.Append(ToRune(code)));
         return text.ToString();
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Ballast.ComponentBase.Waiting;
 using k8s.Autorest;
 using Microsoft.Extensions.Logging;
 using Prometheus;
@@ -500,7 +501,7 @@ public sealed class LeaderElector
         if (Resumes && remaining < _options.RetryPeriod)
             remaining = _options.RetryPeriod;
         if (!ended.IsCompleted && remaining > TimeSpan.Zero)
-            await Task.WhenAny(ended, Task.Delay(remaining, _time));
+            await ended.EndsWithinAsync(remaining, _time);
         return ended.IsCompleted;
     }
 

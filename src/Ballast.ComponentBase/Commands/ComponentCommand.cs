@@ -53,7 +53,7 @@ public static class ComponentCommand
                 }
                 catch (UsageException mistake)
                 {
-                    await Console.Error.WriteLineAsync($"{name}: {mistake.Message}");
+                    await Console.Error.WriteLineAsync($"{name}: {mistake.Message}", CancellationToken.None);
                     return mistake.ExitCode;
                 }
                 catch (OperationCanceledException) when (stop.IsCancellationRequested)

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.ComponentBase.Processes;
 
@@ -30,7 +31,7 @@ public static class ProcessRunner
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            await Task.WhenAny(process.WaitForExitAsync(CancellationToken.None), Task.Delay(KillTimeout, CancellationToken.None));
+            await process.WaitForExitAsync(CancellationToken.None).EndsWithinAsync(KillTimeout, TimeProvider.System);
             cancel.ThrowIfCancellationRequested();
             throw new ProcessException($"{spec.Program} did not finish within {spec.Timeout.TotalSeconds:0.###} s", timedOut: true);
         }

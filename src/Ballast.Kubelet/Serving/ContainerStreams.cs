@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.Serving;
+using Ballast.ComponentBase.Waiting;
 using Ballast.Kubelet.Pods;
 using Ballast.Kubelet.Runtimes;
 using Ballast.Kubelet.Runtimes.Processes;
@@ -47,7 +48,7 @@ internal sealed class ContainerStreams(PodStatuses statuses, RuntimeSet runtimes
         async Task UnblockAsync()
         {
             await Task.WhenAny(relay, muchInput.Task);
-            while (await Task.WhenAny(relay, Task.Delay(UnblockInterval, time)) != relay)
+            while (!await relay.EndsWithinAsync(UnblockInterval, time))
                 await runtime.DiscardUnreadInputAsync(id, http.RequestAborted);
         }
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Ballast.ComponentBase.VirtualAddresses;
+using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
 
 namespace Ballast.LoadBalancer.Proxy;
@@ -66,7 +67,7 @@ internal sealed class ProxyListener : IDisposable
         _socket.Dispose();
         _log.LogInformation("Stopped accepting; draining {Connections} connections for up to {Drain}", Connections, drain);
         Leave();
-        _ = await Task.WhenAny(_idle.Task, Task.Delay(drain, _time, CancellationToken.None));
+        await _idle.Task.EndsWithinAsync(drain, _time);
         await _cut.CancelAsync();
         await _idle.Task;
     }

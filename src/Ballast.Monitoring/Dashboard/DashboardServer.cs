@@ -52,7 +52,7 @@ public sealed class DashboardServer(SecureServing serving, string password, Comp
             if (page() is not { } current)
                 continue;
             var line = JsonCodec.Default.Serialize(current);
-            await lines.WriteLineAsync(line == last ? "" : line);
+            await lines.WriteLineAsync(line == last ? "" : line, cancel);
             last = line;
         }
         await monitoring;

@@ -26,14 +26,14 @@ internal sealed class DnsServer : IDisposable
 
     private readonly Socket _udp;
     private readonly Socket _tcp;
-    private readonly DnsResolver _resolver;
+    private readonly NameResolver _resolver;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly ClientShares _shares = new(MostPerClient, MostInAll);
 
     /// <param name="inherited">Sockets that outlive this process, and are used if they fit.</param>
     /// <exception cref="UsageException">The address is in use, or not this machine's.</exception>
-    public DnsServer(IPEndPoint listen, DnsResolver resolver, ComponentContext context, IReadOnlyList<int>? inherited = null)
+    public DnsServer(IPEndPoint listen, NameResolver resolver, ComponentContext context, IReadOnlyList<int>? inherited = null)
     {
         _resolver = resolver;
         _time = context.Time;
@@ -62,7 +62,7 @@ internal sealed class DnsServer : IDisposable
         var settings = new SettingsWatch(informers, context);
         var file = options.StateFile is { } path ? new ZoneFile(path, catalog, settings, context) : null;
         var zone = new ClusterZone(options, catalog, isRestored: file?.TryRestore() == true);
-        var resolver = new DnsResolver(zone, options, new ResolverFile(options, context).Resolvers, context)
+        var resolver = new NameResolver(zone, options, new ResolverFile(options, context).Resolvers, context)
         {
             SettingsKnown = settings.WaitAsync(),
         };

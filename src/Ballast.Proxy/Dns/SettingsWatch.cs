@@ -2,6 +2,7 @@ using Ballast.Client;
 using Ballast.Client.Informers;
 using Ballast.ComponentBase.ClusterDns;
 using Ballast.ComponentBase.Commands;
+using Ballast.ComponentBase.Waiting;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 
@@ -39,7 +40,7 @@ internal sealed class SettingsWatch
 
     /// <summary>Ends as soon as <see cref="Current"/> is as good as it can be expected to get.</summary>
     public Task WaitAsync() =>
-        _isRestored ? Task.CompletedTask : Task.WhenAny(_maps.WaitForSyncAsync(CancellationToken.None), Task.Delay(Patience, _time));
+        _isRestored ? Task.CompletedTask : _maps.WaitForSyncAsync(CancellationToken.None).EndsWithinAsync(Patience, _time);
 
     private void Take(DnsSettings settings)
     {

@@ -38,7 +38,8 @@ internal static class AdoptCommand
                     ? await adoption.UndoAsync(cancel)
                     : await adoption.AdoptAsync(output.IsJson(result) ? Output.WriteJson : Show, cancel);
                 await (output.IsJson(result) ? Console.Error : Console.Out).WriteLineAsync(
-                    Outcome(adoption, result.GetValue(undo), isNeeded)
+                    Outcome(adoption, result.GetValue(undo), isNeeded),
+                    CancellationToken.None
                 );
                 return 0;
             }

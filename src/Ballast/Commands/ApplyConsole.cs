@@ -2,6 +2,7 @@ using System.Globalization;
 using Ballast.Admin.Configuration;
 using Ballast.Apply;
 using Ballast.Apply.Plans;
+using Ballast.ComponentBase.Waiting;
 
 namespace Ballast.Commands;
 
@@ -50,7 +51,7 @@ internal sealed class ApplyConsole(TextWriter plans, TimeProvider time) : IApply
         var start = time.GetTimestamp();
         var running = work();
         var line = host.Length == 0 ? title : $"{host}: {title}";
-        for (var wait = Short; await Task.WhenAny(running, Task.Delay(wait, time)) != running; wait = RemindEvery)
+        for (var wait = Short; !await running.EndsWithinAsync(wait, time); wait = RemindEvery)
             await Console.Error.WriteLineAsync(wait == Short ? $"… {line}" : $"… {line} ({Seconds()} s so far)");
         await Console.Error.WriteLineAsync($"{(running.IsCompletedSuccessfully ? '✓' : '✗')} {line} ({Seconds()} s)");
         await running;

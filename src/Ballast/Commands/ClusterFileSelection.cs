@@ -52,7 +52,7 @@ internal static class ClusterFileSelection
                 async (machines, result, cancel) =>
                 {
                     var host = await machines.AnyControlPlaneAsync(cancel);
-                    await Console.Error.WriteLineAsync($"On {host.Name}:");
+                    await Console.Error.WriteLineAsync($"On {host.Name}:", CancellationToken.None);
                     return await host.Ballast.ShowAsync(Typed(result), cancel);
                 }
             );

@@ -91,7 +91,7 @@ internal static class DebugCommand
             throw new ClusterException($"--seconds must be from 1 to {CpuProfile.MostSeconds}", 2);
         if (file is not null && found.Count > 1)
             throw new ClusterException($"--pprof takes one process, and {found.Count} are meant: name one, like {found[0].Name}", 2);
-        await Console.Error.WriteLineAsync($"Taking samples for {seconds} s");
+        await Console.Error.WriteLineAsync($"Taking samples for {seconds} s", CancellationToken.None);
         var duration = TimeSpan.FromSeconds(seconds);
         var profiles = await Task.WhenAll(found.Select(one => CpuProfile.RecordAsync(one.Process, duration, TimeProvider.System, cancel)));
         foreach (var ((name, process), profile) in found.Zip(profiles))

@@ -63,7 +63,10 @@ internal static class KubeconfigCommand
         if (tunnel)
         {
             Console.WriteLine(kubeconfig.Path);
-            await Console.Error.WriteLineAsync($"It leads to {kubeconfig.Endpoint.Authority} through SSH. Press Ctrl+C to stop.");
+            await Console.Error.WriteLineAsync(
+                $"It leads to {kubeconfig.Endpoint.Authority} through SSH. Press Ctrl+C to stop.",
+                CancellationToken.None
+            );
             await Task.Delay(Timeout.Infinite, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return 0;
         }
@@ -73,7 +76,8 @@ internal static class KubeconfigCommand
         if (kubeconfig.IsTunneled)
             await Console.Error.WriteLineAsync(
                 $"! {kubeconfig.Endpoint.Authority} does not answer here. If only SSH gets there: "
-                    + $"ballast kubeconfig{machines.Flags} --tunnel"
+                    + $"ballast kubeconfig{machines.Flags} --tunnel",
+                CancellationToken.None
             );
         return 0;
     }

@@ -100,7 +100,7 @@ internal static class LogsCommand
         {
             if (tail < 0)
             {
-                await Console.Out.WriteLineAsync(line);
+                await Console.Out.WriteLineAsync(line, cancel);
                 continue;
             }
             last.Enqueue(line);
@@ -108,7 +108,7 @@ internal static class LogsCommand
                 last.Dequeue();
         }
         foreach (var line in last)
-            await Console.Out.WriteLineAsync(line);
+            await Console.Out.WriteLineAsync(line, cancel);
         return 0;
     }
 }

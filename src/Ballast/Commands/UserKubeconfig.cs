@@ -73,7 +73,8 @@ internal sealed class UserKubeconfig
         Console.WriteLine(path);
         await Console.Error.WriteLineAsync(
             $"That file is valid until {issued.Certificate.NotAfter:u}, for all that its user and groups may do.\n"
-                + $"To end it sooner: ballast certs revoke --serial {issued.Certificate.Serial}{flags}"
+                + $"To end it sooner: ballast certs revoke --serial {issued.Certificate.Serial}{flags}",
+            CancellationToken.None
         );
         return 0;
     }

@@ -39,6 +39,26 @@ public sealed class InstallationTests(TestSshd sshd) : IClassFixture<TestSshd>, 
     }
 
     [Fact]
+    public async Task A_processor_that_is_too_old_for_the_runtime_is_named_before_anything_is_uploaded()
+    {
+        const string Kvm64 = """
+            mkdir -p /run/systemd/system
+            printf 'model name\t: Common KVM processor\nflags\t\t: fpu sse sse2 pni cx16\n' >"$1"
+            mount --bind "$1" /proc/cpuinfo
+            """;
+        await using var machine = await ConnectAsync();
+        await File.WriteAllTextAsync(Path.Combine(_folder.Path, "VERSION"), "1.0.0", Cancel);
+        await machine.ShellAsync(Kvm64, [Path.Combine(_folder.Path, "cpuinfo")], Cancel);
+
+        var refusal = await Record.ExceptionAsync(() =>
+            machine.Installation.PrepareAsync(new(_folder.Path, []), _ => Task.CompletedTask, Cancel)
+        );
+
+        await machine.ShellAsync("umount /proc/cpuinfo", [], Cancel);
+        Assert.StartsWith("its processor lacks x86-64-v2", Assert.IsType<ClusterException>(refusal).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_upload_that_is_denied_is_named_with_fapolicyd_if_that_runs()
     {
         const string Fapolicyd = """

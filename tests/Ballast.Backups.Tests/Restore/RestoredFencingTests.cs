@@ -17,7 +17,7 @@ public sealed class RestoredFencingTests
     private static readonly string Configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
     private static readonly string Program = Path.GetFullPath(
-        $"../../../../../src/Ballast/bin/{Configuration}/net10.0/{RuntimeInformation.RuntimeIdentifier}/ballast",
+        $"../../../../../src/Ballast/bin/{Configuration}/net11.0/{RuntimeInformation.RuntimeIdentifier}/ballast",
         AppContext.BaseDirectory
     );
 

@@ -31,8 +31,7 @@ internal static class LiveObjects
         for (var attempt = 0; attempt < 5; attempt++)
         {
             (await Shell.RunAsync($"{runtimeFolder}/createdump", ["-f", dumpFile, $"{process}"])).MustSucceed();
-            using var dump = DataTarget.LoadDump(dumpFile);
-            dump.FileLocator = null; // No symbol server is asked.
+            using var dump = DataTarget.LoadDump(dumpFile, new() { SymbolPaths = [] }); // No symbol server is asked.
             using var runtime = dump.ClrVersions.Single().CreateRuntime();
             if (runtime.Heap.CanWalkHeap)
                 return Count(runtime.Heap);

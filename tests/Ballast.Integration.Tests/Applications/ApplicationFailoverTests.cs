@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Ballast.ComponentBase.Waiting;
 using Ballast.Integration.Tests.Clusters;
 
 namespace Ballast.Integration.Tests.Applications;
@@ -40,7 +41,7 @@ public sealed class ApplicationFailoverTests(ITestOutputHelper output)
     private static async Task<bool> AlwaysAnswersAsync(WebApplication web)
     {
         var answers = Task.WhenAll(Enumerable.Range(0, 12).Select(_ => web.GetAsync(web.ClusterUrl)));
-        return await Task.WhenAny(answers, Task.Delay(TimeSpan.FromSeconds(2))) == answers && (await answers).All(a => a == "one");
+        return await answers.EndsWithinAsync(TimeSpan.FromSeconds(2), TimeProvider.System) && (await answers).All(a => a == "one");
     }
 
     /// <summary>At the node port and at the cluster IP.</summary>

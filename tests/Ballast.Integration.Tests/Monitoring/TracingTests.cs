@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Http.Json;
 using Ballast.ComponentBase.Commands;
 using Ballast.LoadBalancer;
 using Ballast.Testing.ApiServer;

@@ -30,7 +30,7 @@ public sealed class DnsServers : IAsyncLifetime
     internal DnsServer Node { get; }
 
     /// <summary>That of example.test, which asks nobody else.</summary>
-    internal DnsResolver Isolated { get; }
+    internal NameResolver Isolated { get; }
 
     public async ValueTask InitializeAsync()
     {

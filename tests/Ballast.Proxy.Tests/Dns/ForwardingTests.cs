@@ -46,7 +46,7 @@ public sealed class ForwardingTests : IAsyncLifetime
                 Assert.Equal("10.96.0.5", await _node.LookUpAsync(DnsNode.Web));
         }
         Assert.Equal("Refused", await _node.LookUpAsync("more.example.com"));
-        Assert.InRange(_dead.Asked, 1, DnsResolver.MostWaitingPerClient);
+        Assert.InRange(_dead.Asked, 1, NameResolver.MostWaitingPerClient);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.Waiting;
 using Ballast.Simulation.Tests.Worlds;
 
 namespace Ballast.Simulation.Tests.Networking;
@@ -15,7 +16,7 @@ internal static class Probes
     public static async Task<bool> IsIgnoredAsync(Process from, Host to, string service, TimeSpan timeout)
     {
         var (network, closed, isAccepted, isClosed) = (from.World.Network, new TaskCompletionSource(), false, false);
-        var over = Task.WhenAny(closed.Task, Task.Delay(timeout, from));
+        var over = closed.Task.EndsWithinAsync(timeout, from);
         network.Connect(from.Host, to, service, Accepted, () => !over.IsCompleted);
         await over;
         return isAccepted && !isClosed;

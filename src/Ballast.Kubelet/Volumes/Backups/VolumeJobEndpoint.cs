@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Ballast.Client.Volumes;
 using Ballast.ComponentBase.Serving;
+using Ballast.ComponentBase.Waiting;
 using Microsoft.AspNetCore.Http;
 
 namespace Ballast.Kubelet.Volumes.Backups;
@@ -23,7 +24,7 @@ internal static class VolumeJobEndpoint
         {
             await http.Response.WriteAsync("\n");
             await http.Response.Body.FlushAsync();
-        } while (await Task.WhenAny(running, Task.Delay(Heartbeat, time)) != running);
+        } while (!await running.EndsWithinAsync(Heartbeat, time));
         await http.Response.WriteAsync(VolumeBackups.Json.Serialize(await running));
     }
 

@@ -142,7 +142,7 @@ internal sealed class ClusterMonitor
         while (
             !probing.IsCompleted && targets.SequenceEqual(Probes.TargetsOf(_survey.Status)) && Unprobed(_survey.Status) == Unprobed(first)
         )
-            await Task.WhenAny(probing, Task.Delay(SurveyPause, _time, CancellationToken.None));
+            await probing.EndsWithinAsync(SurveyPause, _time);
         await outdated.CancelAsync();
         await probing;
 

@@ -51,7 +51,10 @@ internal static class ListCommand
         }
         catch (ClusterException failure)
         {
-            await Console.Error.WriteLineAsync($"! {failure.Message}; to see which certificates still work: ballast certs list{flags}");
+            await Console.Error.WriteLineAsync(
+                $"! {failure.Message}; to see which certificates still work: ballast certs list{flags}",
+                CancellationToken.None
+            );
         }
     }
 

@@ -36,7 +36,8 @@ internal static class HealthCommand
                 await Console.Error.WriteLineAsync(
                     size.Holds
                         ? $"{size.Healthy} of {size.Voters} voting members are healthy, {size.AreNeeded}: {size.MayFail} more may fail."
-                        : $"{size.Healthy} of {size.Voters} voting members are healthy, {size.AreNeeded}: writes are refused."
+                        : $"{size.Healthy} of {size.Voters} voting members are healthy, {size.AreNeeded}: writes are refused.",
+                    CancellationToken.None
                 );
                 return members.All(m => m.Healthy) ? 0 : 3;
             }

@@ -71,9 +71,9 @@ internal static class SnapshotExportCommand
         var scratch = ScratchFolder.Make(Path.GetTempPath());
         try
         {
-            await Console.Error.WriteLineAsync($"Fetching from {store.Description}");
+            await Console.Error.WriteLineAsync($"Fetching from {store.Description}", CancellationToken.None);
             var recovered = await new Recovery(store, scratch) { WithPki = false, Owner = owner }.RunAsync(request, cancel);
-            await Console.Error.WriteLineAsync($"This is {recovered.Point}");
+            await Console.Error.WriteLineAsync($"This is {recovered.Point}", CancellationToken.None);
             foreach (var warning in recovered.Warnings)
                 new ConsoleSteps(TimeProvider.System).Warn(warning);
             return await recovered.ExportAsync(path, cancel);

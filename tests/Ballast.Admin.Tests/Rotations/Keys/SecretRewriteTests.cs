@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Ballast.Admin.Rotations.Keys;
 using Ballast.Etcd;
 using Ballast.Testing.Api;

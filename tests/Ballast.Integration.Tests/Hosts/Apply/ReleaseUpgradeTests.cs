@@ -19,7 +19,14 @@ public sealed class ReleaseUpgradeTests
         rm -rf "$kept.new"; git clone --quiet --shared --no-checkout "$1" "$kept.new"
         # Clusters run without the public CAs, which a first build needs for NuGet.
         unset BALLAST_PACKAGE SSL_CERT_FILE SSL_CERT_DIR
-        cd "$kept.new"; git checkout --quiet "$2"; eng/build >&2
+        cd "$kept.new"; git checkout --quiet "$2"
+        # A release is built with the SDK that its global.json names.
+        if ! dotnet --version >/dev/null 2>&1; then
+          sdk=$(sed -nE 's/.*"version": "([0-9]+)\..*/\1/p' global.json)
+          micromamba create --yes --quiet --prefix "$PWD/out/sdk" --override-channels --channel conda-forge "dotnet=$sdk" >&2
+          export DOTNET_ROOT=$PWD/out/sdk/lib/dotnet PATH=$PWD/out/sdk/lib/dotnet:$PATH
+        fi
+        eng/build >&2
         mv "$(readlink -f out/ballast)" "$kept"; rm -rf "$kept.new"
         """;
 

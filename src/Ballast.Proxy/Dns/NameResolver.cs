@@ -8,7 +8,7 @@ namespace Ballast.Proxy.Dns;
 internal sealed record Asker(IPAddress Address, bool OverTcp);
 
 /// <summary>Answers a query in the order of CoreDNS's plugins: rewrites, static hosts, the cluster's zone, other resolvers.</summary>
-internal sealed class DnsResolver
+internal sealed class NameResolver
 {
     /// <summary>With a connection each, half of a client's share: a resolver that hangs leaves room for the cluster's names.</summary>
     public const int MostWaitingPerClient = DnsServer.MostPerClient / 4;
@@ -27,7 +27,7 @@ internal sealed class DnsResolver
     private volatile Configured _configured;
 
     /// <param name="ofMachine">The resolvers if the settings name no forwarders.</param>
-    public DnsResolver(ClusterZone zone, DnsOptions options, Func<IReadOnlyList<IPEndPoint>> ofMachine, ComponentContext context)
+    public NameResolver(ClusterZone zone, DnsOptions options, Func<IReadOnlyList<IPEndPoint>> ofMachine, ComponentContext context)
     {
         _zone = zone;
         _options = options;
