@@ -40,7 +40,11 @@ public static class SocketActivation
             var unused = 0;
             _ = Libc.Control(file, FIOCLEX, ref unused);
             if (given.SocketType == type && address.Equals(given.LocalEndPoint))
+            {
+                // The last process has left O_NONBLOCK on it. Its connections would inherit that mode, which NetworkStream refuses.
+                given.Blocking = true;
                 return given;
+            }
             given.Dispose();
         }
         var socket = new Socket(address.AddressFamily, type, type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
