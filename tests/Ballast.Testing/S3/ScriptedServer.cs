@@ -50,7 +50,9 @@ public sealed class ScriptedServer : IAsyncDisposable
         {
             var request = http.Request;
             var headers = request.Headers.ToDictionary(h => h.Key, h => h.Value.ToString(), StringComparer.OrdinalIgnoreCase);
-            server.Requests.Enqueue(($"{request.Method} {request.Path}{request.QueryString}", headers));
+            // The SDK names some operations in x-id, which means nothing to a server.
+            var query = QueryString.Create(request.Query.Where(parameter => parameter.Key != "x-id"));
+            server.Requests.Enqueue(($"{request.Method} {request.Path}{query}", headers));
             return answer(http);
         });
         await server._app.StartAsync();
