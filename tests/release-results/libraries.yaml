@@ -2,7 +2,9 @@ result: passed
 passed: 21
 failed: 0
 skipped: 0
-minutes: 3
-commit: "82919509"
-package: 0.13.0-g5bea50f7
+minutes: 2
+ran: 'tests --long S3CredentialKindTests ControlPlaneLibraryTests NodeLibraryTests'
+commit: "49095705"
+package: 0.13.0-ge1694f7e
 build: native
+sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c

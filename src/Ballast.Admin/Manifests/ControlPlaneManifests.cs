@@ -262,6 +262,7 @@ public sealed class ControlPlaneManifests(HostPaths paths, string hostName, IPAd
             Liveness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/livez", 10, 8),
             Readiness = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/readyz", 5, 2),
             Startup = StaticPod.HttpProbe("HTTPS", address.ToString(), 10261, "/livez", 1, 240),
+            KubeconfigType = "File",
             HostPaths = new[]
             {
                 ("k8s-certs", paths.Pki("")),

@@ -37,6 +37,12 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
     /// <summary>Files and folders of the host that it uses, by volume name; mounted at the same path.</summary>
     public required IReadOnlyDictionary<string, string> HostPaths { get; init; }
 
+    /// <summary>
+    /// The <c>hostPath</c> type of its kubeconfig; by default kubeadm's. A component that can be removed needs <c>File</c>, or a kubelet
+    /// that is just starting it would leave an empty kubeconfig behind.
+    /// </summary>
+    public string KubeconfigType { get; init; } = "FileOrCreate";
+
     /// <summary>One with the name or path of a volume in <see cref="HostPaths"/> replaces that. Each is mounted at its host path.</summary>
     public IReadOnlyList<ExtraVolume> Volumes { get; init; } = [];
 
@@ -53,7 +59,7 @@ public sealed record StaticPod(string Component, string Image, IReadOnlyList<str
                 own.Value,
                 own.Value,
                 !Written.Contains(own.Key),
-                own.Value.EndsWith(".conf", StringComparison.Ordinal) ? "FileOrCreate" : "DirectoryOrCreate"
+                own.Value.EndsWith(".conf", StringComparison.Ordinal) ? KubeconfigType : "DirectoryOrCreate"
             ))
             .Concat(Volumes.DistinctBy(extra => extra.HostPath.TrimEnd('/')));
 

@@ -34,6 +34,16 @@ public sealed class HostBackupsTests : IDisposable
     }
 
     [Fact]
+    public void A_kubelet_that_starts_the_pod_just_after_its_removal_does_not_create_the_kubeconfig()
+    {
+        Apply(Settings, "key", "credentials");
+
+        var volumes = ManifestDifference.Read(Host.Manifest("backup-controller")).Spec.Volumes;
+
+        Assert.Equal("File", volumes.Single(volume => volume.Name == "kubeconfig").HostPath.Type);
+    }
+
+    [Fact]
     public void The_manifest_names_volumes_only_while_they_are_backed_up()
     {
         Apply(Settings with { Volumes = true }, "key", "credentials");
