@@ -2,9 +2,9 @@ result: failed
 passed: 124
 failed: 1
 skipped: 0
-minutes: 30
+minutes: 26
 ran: 'tests --clusters --part 1/2'
-commit: "e2b01f12"
-package: 0.13.0-g38f75f85
+commit: "49095705"
+package: 0.13.0-ge1694f7e
 build: native
-sha256: c5a9f98dc28a46440bb68d2b1da3dccd0238b7600fc5435a2c1a0ae25b92ab56
+sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c

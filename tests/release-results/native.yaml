@@ -1,8 +1,10 @@
 result: passed
-passed: 1
+passed: 2
 failed: 0
 skipped: 0
-minutes: 8
-commit: "cac5a7bc"
-package: 0.12.0-gcac5a7bc
+minutes: 5
+ran: 'tests --long NativePackageTests NativeDebugTests'
+commit: "345234f9"
+package: 0.13.0-ge1694f7e
 build: native
+sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c

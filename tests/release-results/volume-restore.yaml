@@ -2,5 +2,9 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 5
-commit: "d8fc796d"
+minutes: 7
+ran: 'tests --long VolumeRestoreTests'
+commit: "345234f9"
+package: 0.13.0-ge1694f7e
+build: native
+sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c

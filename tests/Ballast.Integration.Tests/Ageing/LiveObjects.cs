@@ -26,13 +26,14 @@ internal static class LiveObjects
     public static async Task<Dictionary<string, int>> OfAsync(int process, string dumpFile)
     {
         var runtimeFolder = Path.GetDirectoryName(TestCluster.Program);
+        var dataAccess = $"{runtimeFolder}/libmscordaccore.so";
         // For good: the library leaves destructors on our threads, which would crash once it is unloaded.
-        NativeLibrary.Load($"{runtimeFolder}/libmscordaccore.so");
+        NativeLibrary.Load(dataAccess);
         for (var attempt = 0; attempt < 5; attempt++)
         {
             (await Shell.RunAsync($"{runtimeFolder}/createdump", ["-f", dumpFile, $"{process}"])).MustSucceed();
             using var dump = DataTarget.LoadDump(dumpFile, new() { SymbolPaths = [] }); // No symbol server is asked.
-            using var runtime = dump.ClrVersions.Single().CreateRuntime();
+            using var runtime = dump.ClrVersions.Single().CreateRuntime(dataAccess);
             if (runtime.Heap.CanWalkHeap)
                 return Count(runtime.Heap);
         }
