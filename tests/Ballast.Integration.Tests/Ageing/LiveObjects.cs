@@ -33,7 +33,8 @@ internal static class LiveObjects
         {
             (await Shell.RunAsync($"{runtimeFolder}/createdump", ["-f", dumpFile, $"{process}"])).MustSucceed();
             using var dump = DataTarget.LoadDump(dumpFile, new() { SymbolPaths = [] }); // No symbol server is asked.
-            using var runtime = dump.ClrVersions.Single().CreateRuntime(dataAccess);
+            // ClrMD finds no version in the dump to compare with. The library is from the folder that the process runs from.
+            using var runtime = dump.ClrVersions.Single().CreateRuntime(dataAccess, ignoreMismatch: true);
             if (runtime.Heap.CanWalkHeap)
                 return Count(runtime.Heap);
         }
