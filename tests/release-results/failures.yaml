@@ -1,8 +1,10 @@
 result: passed
-passed: 13
+passed: 14
 failed: 0
 skipped: 0
-minutes: 7
-commit: "a1f5534e"
-package: 0.12.0-ga1f5534e
+minutes: 9
+ran: 'tests --long HostFailureTests FrozenLeaderTests FrontRestartTests LoadBalancerTests DeadWebhookTests BrokenAdmissionTests'
+commit: "65692c06"
+package: 0.13.0-ge1694f7e
 build: native
+sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c

@@ -3,6 +3,8 @@ passed: 11
 failed: 0
 skipped: 0
 minutes: 7
-commit: "a1f5534e"
-package: 0.12.0-gc340d709
+ran: 'tests --long UpgradeTests KubernetesUpgradeTests CertificateTests CaRotationTests UpgradeToAnotherBuildTests'
+commit: "345234f9"
+package: 0.13.0-ge1694f7e
 build: native
+sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c
