@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Ballast.ApiMachinery.Objects;
+using Ballast.ComponentBase.Waiting;
 using Ballast.Etcd;
 
 namespace Ballast.ApiServer.Storage;
@@ -162,7 +163,7 @@ internal sealed class EtcdObjectStore(
             while (true)
             {
                 next = NextAsync(batches);
-                while (query.Bookmarks && !await IsDoneWithinAsync(next, BookmarkInterval, cancel))
+                while (query.Bookmarks && !await next.EndsWithinAsync(BookmarkInterval, time))
                     yield return new WatchEvent(WatchEventType.Bookmark, null, since.Value);
                 if (await next is not { } batch)
                     yield break;
@@ -198,15 +199,6 @@ internal sealed class EtcdObjectStore(
         {
             throw e.ToStorage();
         }
-    }
-
-    /// <summary>False when the time ran out first. True also when <paramref name="cancel"/> fired: the task then ends by itself.</summary>
-    private async Task<bool> IsDoneWithinAsync(Task task, TimeSpan interval, CancellationToken cancel)
-    {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var first = await Task.WhenAny(task, Task.Delay(interval, time, stop.Token));
-        await stop.CancelAsync();
-        return first == task || cancel.IsCancellationRequested;
     }
 
     private async Task<long> LeaseAsync(TimeSpan ttl, CancellationToken cancel)
