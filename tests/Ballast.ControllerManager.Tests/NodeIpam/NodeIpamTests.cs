@@ -96,6 +96,11 @@ public sealed class NodeIpamTests : IAsyncDisposable
         foreach (var name in (string[])["a", "b", "c"])
             await Nodes.CreateAsync(Make.Node(name), Cluster.Cancel);
         await _cluster.Events.UntilAsync("*status is now: CIDRNotAvailable");
+        // The third node can be refused before the other two are patched.
+        await _cluster.UntilAsync(
+            async () => (await _cluster.ListAsync<V1Node>(null)).Count(n => n.Spec.PodCIDR is not null) == 2,
+            "both ranges are given"
+        );
 
         await Nodes.DeleteAsync(
             null,
