@@ -51,6 +51,9 @@ public static class Quarantine
 
     public static bool Is(RemediationPause? pause) => pause?.Reason.StartsWith(Mark, StringComparison.Ordinal) == true;
 
+    /// <summary>Whether an error of the API is its admission policy at work.</summary>
+    public static bool IsRefusal(string message) => message.Contains($"ValidatingAdmissionPolicy '{Name}'", StringComparison.Ordinal);
+
     public static async Task BeginAsync(ApiClient api, CancellationToken cancel)
     {
         await RemediationLog.ChangeAsync(api, log => log with { Pause = new(null, Reason) }, cancel);

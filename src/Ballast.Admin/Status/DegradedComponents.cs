@@ -1,3 +1,4 @@
+using Ballast.Admin.Setup;
 using Ballast.ComponentBase.Health;
 
 namespace Ballast.Admin.Status;
@@ -8,7 +9,11 @@ internal static class DegradedComponents
     /// <summary>One problem for all its tasks, because one cause usually strikes many: an expired certificate ends every watch.</summary>
     public static Problem? ProblemOf(string component, string host, IEnumerable<MetricSample> samples, string flags)
     {
-        var tasks = samples.Where(sample => sample.Name == Degradations.Metric).OrderBy(s => s["task"], StringComparer.Ordinal).ToList();
+        // A quarantine is meant to stop the scheduler, and status has a line of its own for it.
+        var tasks = samples
+            .Where(sample => sample.Name == Degradations.Metric && !Quarantine.IsRefusal(sample.Text("cause")))
+            .OrderBy(sample => sample["task"], StringComparer.Ordinal)
+            .ToList();
         if (tasks.Count == 0)
             return null;
         var names = NodeProblems.Some([.. tasks.Select(task => task.Text("task"))]);

@@ -156,6 +156,17 @@ public sealed class HostProblemTests
     }
 
     [Fact]
+    public void What_a_quarantine_refuses_is_no_problem_and_hides_no_other()
+    {
+        const string Refusal = $"ValidatingAdmissionPolicy 'ballast-quarantine' denied request: {Admin.Setup.Quarantine.Reason}";
+        var bind = new MetricSample("ballast_degraded", $$"""{task="bind pods",cause="{{Refusal}}"}""", 1);
+        var watch = new MetricSample("ballast_degraded", """{task="watch pods",cause="forbidden"}""", 1);
+
+        Assert.Null(DegradedComponents.ProblemOf("kube-scheduler", "cp1", [bind], ""));
+        Assert.Equal("forbidden", DegradedComponents.ProblemOf("kube-scheduler", "cp1", [bind, watch], "")?.Evidence);
+    }
+
+    [Fact]
     public async Task The_own_disk_of_etcd_is_named_when_it_is_full()
     {
         using var folder = new TemporaryFolder();
