@@ -1,3 +1,4 @@
+using System.Net;
 using Ballast.Admin.Bird;
 using Ballast.Admin.EtcdQuorum;
 using Ballast.Admin.Hosts;
@@ -61,17 +62,26 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         );
     }
 
+    /// <summary>The host that the kubelet's files name or, if those are lost, the one whose etcd member a reset would remove.</summary>
+    internal Host? DescribedHost()
+    {
+        if (HostIdentity.Address(paths) is { } address && HostIdentity.Name(paths) is { } name)
+            return new(name, address, paths);
+        if (
+            EtcdFlag("--name") is { } member
+            && Uri.TryCreate(EtcdFlag("--advertise-client-urls"), UriKind.Absolute, out var url)
+            && IPAddress.TryParse(url.IdnHost, out var advertised)
+        )
+            return new(member, advertised, paths);
+        return null;
+    }
+
     /// <summary>A host below a root folder may have its address in another network namespace.</summary>
     private async Task<bool> IsCloneAsync(CancellationToken cancel)
     {
-        if (
-            paths.Root != "/"
-            || HostIdentity.Address(paths) is not { } address
-            || HostIdentity.Name(paths) is not { } name
-            || !await new CloneCheck(new(name, address, paths)).IsCloneAsync(cancel)
-        )
+        if (paths.Root != "/" || DescribedHost() is not { } host || !await new CloneCheck(host).IsCloneAsync(cancel))
             return false;
-        steps.Warn($"this machine seems to be a clone of {name} at {address}, so the cluster is left as it is");
+        steps.Warn($"this machine seems to be a clone of {host.Name} at {host.Address}, so the cluster is left as it is");
         return true;
     }
 

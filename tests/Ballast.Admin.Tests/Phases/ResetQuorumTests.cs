@@ -65,6 +65,17 @@ public sealed class ResetQuorumTests
         await KeptQuorum.UntilAsync(async () => await quorum.MembersAsync() is [{ Healthy: true }, { Healthy: true }] ? null : "not two");
     }
 
+    [Fact]
+    public async Task Without_the_kubelets_files_the_original_of_a_clone_is_looked_for_at_the_address_of_its_member()
+    {
+        await using var quorum = await KeptQuorum.StartAsync(members: 1);
+        var host = quorum.Hosts[0].Host;
+
+        var described = new HostReset(host.Paths, _steps, TimeProvider.System).DescribedHost();
+
+        Assert.Equal((host.Name, host.Address), (described?.Name, described?.Address));
+    }
+
     /// <returns>Null if the host was reset.</returns>
     private async Task<string?> RefusalAsync(KeptHost host, bool force)
     {
