@@ -44,6 +44,7 @@ internal static class LiveObjects
     private static Dictionary<string, int> Count(ClrHeap heap)
     {
         var (seen, counts) = (new HashSet<ulong>(), new Dictionary<(string Type, string Holder), int>());
+        var memory = heap.Runtime.DataTarget.DataReader;
         var labelValues = new HashSet<string?>();
         var open = new Queue<(ClrObject Object, string Holder)>(heap.EnumerateRoots().Select(root => (root.Object, "a root")));
         while (open.TryDequeue(out var next))
@@ -63,14 +64,21 @@ internal static class LiveObjects
                     || IsSeries(type)
                     || !(IsOurs(next.Holder) || type.StartsWith("System.Collections", StringComparison.Ordinal))
                 );
-            foreach (var reference in next.Object.EnumerateReferencesWithFields())
-                open.Enqueue((reference.Object, isHolder ? $"{type}.{reference.Field?.Name}" : next.Holder));
+            foreach (var target in next.Object.EnumerateReferences())
+                open.Enqueue((target, isHolder ? $"{type}.{FieldName(next.Object, target, memory)}" : next.Holder));
         }
         return counts
             .AggregateBy(count => count.Key.Type, 0, (sum, count) => sum + count.Value)
             .Concat(counts.Select(count => KeyValuePair.Create($"{count.Key.Type} in {count.Key.Holder}", count.Value)))
             .ToDictionary();
     }
+
+    /// <summary>
+    /// Null for a reference inside a struct. <c>EnumerateReferencesWithFields</c> knows those too, but it searches all modules for the type
+    /// of each field, and so takes minutes for one process.
+    /// </summary>
+    private static string? FieldName(ClrObject holder, ClrObject target, IDataReader memory) =>
+        holder.Type!.Fields.FirstOrDefault(field => memory.ReadPointer(field.GetAddress(holder)) == target.Address)?.Name;
 
     private static bool IsSeries(string holder) =>
         holder.StartsWith("Prometheus.", StringComparison.Ordinal) && holder.Contains("child", StringComparison.OrdinalIgnoreCase);
