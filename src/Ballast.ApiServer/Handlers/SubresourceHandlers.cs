@@ -113,6 +113,7 @@ internal sealed class SubresourceHandlers(ObjectResponder responder, ReadHandler
                 ["kind"] = scope.Definition.Kind,
                 ["metadata"] = new JsonObject { ["name"] = request.Info.Name },
             };
+            WriteHandlers.CopyPreconditions(configuration, ofParent);
             projected.WriteApplied(ofParent, configuration);
             var merge = writes.Merging(request, scope, options, ofParent);
             return async parent =>
@@ -129,10 +130,7 @@ internal sealed class SubresourceHandlers(ObjectResponder responder, ReadHandler
 
         JsonObject Written(JsonObject parent, JsonObject value)
         {
-            if (value.ResourceVersion is { Length: > 0 } asked && asked != parent.ResourceVersion)
-                throw StatusException.Modified(scope.Definition.GroupResource, request.Info.Name);
-            if (value.Uid is [_, ..] uid)
-                parent.Metadata["uid"] = uid; // a precondition of the parent's update
+            WriteHandlers.CopyPreconditions(value, parent);
             projected.Write(parent, value);
             return parent;
         }

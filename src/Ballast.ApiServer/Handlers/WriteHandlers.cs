@@ -123,8 +123,20 @@ internal sealed class WriteHandlers(ObjectResponder responder, IResourceCatalog 
                 var converter = new VersionConverter(scope.Definition, catalog, RequestOf(request, scope, options), request.Cancel);
                 converted = await ConvertedChange.OfApplyAsync(live!, configuration, manager, converter);
             }
-            return ManagedFields.Apply(live, configuration, manager, options.Force, scope.Version.Schema, converted);
+            var merged = ManagedFields.Apply(live, configuration, manager, options.Force, scope.Version.Schema, converted);
+            // An apply that changes nothing gives back the live object, but must still fail if it was meant for another.
+            CopyPreconditions(configuration, merged);
+            return merged;
         };
+    }
+
+    /// <summary>The store refuses an update whose <c>resourceVersion</c> or <c>uid</c> is not that of the stored object.</summary>
+    public static void CopyPreconditions(JsonObject from, JsonObject to)
+    {
+        if (from.ResourceVersion is [_, ..] version)
+            to.ResourceVersion = version;
+        if (from.Uid is [_, ..] uid)
+            to.Metadata["uid"] = uid;
     }
 
     /// <summary>An applied or patched object must match the request path and have only its kind's fields.</summary>
