@@ -3,4 +3,5 @@ passed: 1
 failed: 0
 skipped: 0
 minutes: 16
-commit: "a4655f01"
+ran: 'checkout --long TenantChurnTests'
+commit: "3d6a1cdc"

@@ -1,8 +1,10 @@
 result: passed
-passed: 79
+passed: 96
 failed: 0
 skipped: 0
-minutes: 5
-commit: "398c979a"
-package: 0.12.0-gcac5a7bc
+minutes: 3
+ran: 'conformance --skip \[sig-(api-machinery|apps|scheduling|node|storage)\]'
+commit: "3d6a1cdc"
+package: 0.13.0-g5cd32540
 build: native
+sha256: aedc201f65cdad9ba2f3f38805f75cb09a4e54468ddb39ee8c185ba17916b908
