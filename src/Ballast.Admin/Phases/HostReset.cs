@@ -68,7 +68,7 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         if (HostIdentity.Address(paths) is { } address && HostIdentity.Name(paths) is { } name)
             return new(name, address, paths);
         if (
-            EtcdFlag("--name") is { } member
+            LeavingMember() is { } member
             && Uri.TryCreate(EtcdFlag("--advertise-client-urls"), UriKind.Absolute, out var url)
             && IPAddress.TryParse(url.IdnHost, out var advertised)
         )
@@ -89,11 +89,8 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
     private async Task<bool> TakeOutAsync(bool force, bool isClone, CancellationToken cancel)
     {
         var processes = new HostProcesses(paths);
-        using var api =
-            Kubeconfig is not null || File.Exists(paths.Kubeconfig("admin.conf"))
-                ? ClientFactory.Create(Kubeconfig ?? paths.Kubeconfig("admin.conf"), "ballast")
-                : null;
-        if (!isClone && (api is not null || paths.RunsOnlyEtcd) && EtcdFlag("--name") is { } member)
+        using var api = HasAdminKubeconfig ? ClientFactory.Create(Kubeconfig ?? paths.Kubeconfig("admin.conf"), "ballast") : null;
+        if (!isClone && LeavingMember() is { } member)
             await steps.RunAsync("Leave the etcd quorum", token => LeaveQuorumAsync(api, member, force, token), cancel);
         var mayPodsRun = !await RemovePodsAsync(force && !LeavesNodeToCaller, cancel);
         if (
@@ -134,6 +131,11 @@ public sealed class HostReset(HostPaths paths, ISteps steps, TimeProvider time)
         await steps.RunAsync("Delete the files", _ => Task.FromResult(DeleteFiles()), cancel);
         return true;
     }
+
+    private bool HasAdminKubeconfig => Kubeconfig is not null || File.Exists(paths.Kubeconfig("admin.conf"));
+
+    /// <summary>The name of the etcd member to remove; null if the host has none, or no means to find the others.</summary>
+    private string? LeavingMember() => HasAdminKubeconfig || paths.RunsOnlyEtcd ? EtcdFlag("--name") : null;
 
     private bool IsClean =>
         new[] { paths.Kubernetes, paths.EtcdData, paths.KubeletData }

@@ -104,6 +104,14 @@ public sealed class HostResetTests : IDisposable
         Assert.Equal((false, true), (File.Exists(unfinished), File.Exists(users)));
     }
 
+    [Fact]
+    public void A_damaged_manifest_of_etcd_does_not_stop_a_reset_that_would_remove_no_member()
+    {
+        AtomicFile.Write(Paths.Manifest("etcd"), "spec: [", AtomicFile.Public);
+
+        Assert.Null(new HostReset(Paths, new NoSteps(), TimeProvider.System).DescribedHost());
+    }
+
     private void UseRuntime(string endpoint) =>
         AtomicFile.Write(
             Paths.KubeletFlags,

@@ -70,6 +70,7 @@ public sealed class ResetQuorumTests
     {
         await using var quorum = await KeptQuorum.StartAsync(members: 1);
         var host = quorum.Hosts[0].Host;
+        AtomicFile.Write(host.Paths.EtcdHostConfiguration, "", AtomicFile.Secret);
 
         var described = new HostReset(host.Paths, _steps, TimeProvider.System).DescribedHost();
 
