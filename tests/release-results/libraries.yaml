@@ -2,9 +2,9 @@ result: passed
 passed: 21
 failed: 0
 skipped: 0
-minutes: 2
+minutes: 3
 ran: 'tests --long S3CredentialKindTests ControlPlaneLibraryTests NodeLibraryTests'
-commit: "49095705"
-package: 0.13.0-ge1694f7e
+commit: "89d8629d"
+package: 0.13.0-g89d8629d
 build: native
-sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c
+sha256: 2b30f672b5d8f59383e0ee85ed0745a102fe5f37e9ea55b4c641932ae4f136fd
