@@ -2,9 +2,9 @@ result: passed
 passed: 4
 failed: 0
 skipped: 0
-minutes: 10
+minutes: 9
 ran: 'tests --long FencingDrillTests FalsePositiveDrillTests'
-commit: "0f2ddb7d"
-package: 0.13.0-g38f75f85
+commit: "9ee6da28"
+package: 0.13.0-g89d8629d
 build: native
-sha256: c5a9f98dc28a46440bb68d2b1da3dccd0238b7600fc5435a2c1a0ae25b92ab56
+sha256: 2b30f672b5d8f59383e0ee85ed0745a102fe5f37e9ea55b4c641932ae4f136fd
