@@ -11,30 +11,21 @@ public readonly record struct TcpInfo(TimeSpan SinceAcknowledgement, bool IsWait
 {
     private const int TCP_INFO = 11;
     private const byte TCP_ESTABLISHED = 1;
+    private const byte TCP_FIN_WAIT2 = 5;
     private const byte TCP_CLOSE_WAIT = 8;
+    private const int State = 0;
 
     /// <summary>Null before the handshake is complete, after this side has closed it, and on other systems.</summary>
     public static TcpInfo? Of(Socket socket)
     {
-        const int State = 0,
-            Retransmits = 2,
+        const int Retransmits = 2,
             Probes = 3,
             Unacked = 24,
             LastDataReceived = 52,
             LastAckReceived = 56,
             Rtt = 68,
             RttVariance = 72;
-        var info = new byte[76];
-        try
-        {
-            // A closed one is asked at every pass of a balancer, for which an exception is too costly.
-            if (OperatingSystem.IsLinux() && !socket.SafeHandle.IsClosed)
-                socket.GetRawSocketOption((int)ProtocolType.Tcp, TCP_INFO, info);
-        }
-        catch (ObjectDisposedException)
-        {
-            return null;
-        }
+        var info = Read(socket);
         if (info[State] is not (TCP_ESTABLISHED or TCP_CLOSE_WAIT))
             return null;
         return new(
@@ -46,5 +37,25 @@ public readonly record struct TcpInfo(TimeSpan SinceAcknowledgement, bool IsWait
         );
 
         long At(int offset) => BitConverter.ToUInt32(info, offset);
+    }
+
+    /// <summary>This side has sent its FIN, and the peer has acknowledged every byte, but has not closed yet.</summary>
+    public static bool IsAllDelivered(Socket socket) => Read(socket)[State] == TCP_FIN_WAIT2;
+
+    /// <returns>The start of <c>struct tcp_info</c>. It is all zeros for a closed socket, and on other systems.</returns>
+    private static byte[] Read(Socket socket)
+    {
+        var info = new byte[76];
+        try
+        {
+            // A closed one is asked at every pass of a balancer, for which an exception is too costly.
+            if (OperatingSystem.IsLinux() && !socket.SafeHandle.IsClosed)
+                socket.GetRawSocketOption((int)ProtocolType.Tcp, TCP_INFO, info);
+        }
+        catch (ObjectDisposedException)
+        {
+            // It was closed just now.
+        }
+        return info;
     }
 }

@@ -25,7 +25,6 @@ internal sealed class EndpointsFollower : IDisposable
     private static readonly TimeSpan UntilChecked = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AfterRefusal = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ClusterTrust _trust;
@@ -56,7 +55,8 @@ internal sealed class EndpointsFollower : IDisposable
         _state = state;
         _time = time;
         _log = log;
-        var handler = trust.CreateHandler(ConnectionLifetime, async (_, cancel) =>
+        // No connection is kept: as an idle client of this balancer, it would hold up its shutdown.
+        var handler = trust.CreateHandler(connectionLifetime: TimeSpan.Zero, async (_, cancel) =>
         {
             var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try

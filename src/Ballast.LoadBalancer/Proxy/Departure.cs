@@ -31,13 +31,13 @@ internal sealed class Departure(BackendPool pool, ClusterTrust trust, TimeProvid
         var poll = new Poll(AskEvery / 4, Longest, time);
         // At least once, for the handshakes that had begun.
         do await poll.NextAsync(CancellationToken.None);
-        while (!poll.IsOver && listeners.Any(listener => listener.Connections > 0));
+        while (!poll.IsOver && listeners.Any(listener => listener.Unfinished.Any()));
         await over.CancelAsync();
         await asking;
         log.LogInformation(
             "Sent the clients away in {Seconds:0.00} s; {Connections} connections are left",
             time.GetElapsedTime(started).TotalSeconds,
-            listeners.Sum(listener => listener.Connections)
+            listeners.Sum(listener => listener.Unfinished.Count())
         );
         _isOver = true;
     }

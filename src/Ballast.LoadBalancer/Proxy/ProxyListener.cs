@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Ballast.ComponentBase.Health;
 using Ballast.ComponentBase.VirtualAddresses;
 using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
@@ -18,6 +20,7 @@ internal sealed class ProxyListener : IDisposable
     private readonly ILogger<ProxyListener> _log;
     private readonly CancellationTokenSource _cut = new();
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<Socket, bool> _clients = new();
     private int _open = 1; // the listener itself, until it stops accepting
 
     /// <summary>Binds at once. Throws <see cref="SocketException"/> when the address cannot be bound.</summary>
@@ -57,6 +60,12 @@ internal sealed class ProxyListener : IDisposable
     /// <summary>Clients connected now.</summary>
     public int Connections => Volatile.Read(ref _open) - 1;
 
+    /// <summary>
+    /// The clients that may still get an answer. One whose server has closed, and that has got all of its data, is not among them: it may
+    /// keep the connection in its pool, and notice the end only at its next request.
+    /// </summary>
+    public IEnumerable<Socket> Unfinished => _clients.Keys.Where(client => !TcpInfo.IsAllDelivered(client));
+
     /// <inheritdoc cref="PacketFilter.HoldBackConnections"/>
     public void HoldBackConnections() => PacketFilter.HoldBackConnections(_socket);
 
@@ -80,6 +89,7 @@ internal sealed class ProxyListener : IDisposable
             {
                 var client = await _socket.AcceptAsync(cancel);
                 Interlocked.Increment(ref _open);
+                _clients[client] = true;
                 _ = ServeAsync(client);
             }
             catch (SocketException e)
@@ -108,6 +118,7 @@ internal sealed class ProxyListener : IDisposable
         }
         finally
         {
+            _clients.TryRemove(client, out _);
             Leave();
         }
     }

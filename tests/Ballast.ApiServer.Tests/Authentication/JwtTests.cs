@@ -1,6 +1,5 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
-using Ballast.ApiServer.Tests.Configuration;
 using Ballast.ApiServer.Tests.Server;
 using Ballast.ComponentBase.Commands;
 using Ballast.Testing;

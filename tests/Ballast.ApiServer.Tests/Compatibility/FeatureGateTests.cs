@@ -1,7 +1,7 @@
 using Ballast.ApiServer.Groups;
-using Ballast.ApiServer.Tests.Configuration;
 using Ballast.ApiServer.Tests.Server;
 using Ballast.ComponentBase;
+using Ballast.Testing;
 using Ballast.Testing.ApiServer;
 
 namespace Ballast.ApiServer.Tests.Compatibility;

@@ -1,6 +1,7 @@
 using System.Text;
 using Ballast.ApiServer.Configuration;
 using Ballast.ComponentBase.Commands;
+using Ballast.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.ApiServer.Tests.Configuration;

@@ -6,6 +6,7 @@ using Ballast.ApiServer.Configuration;
 using Ballast.ApiServer.Storage.Encryption;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Configuration;
+using Ballast.Testing;
 using Ballast.Testing.Files;
 using Microsoft.Extensions.Logging.Abstractions;
 

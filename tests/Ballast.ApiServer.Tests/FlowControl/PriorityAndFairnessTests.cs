@@ -3,7 +3,6 @@ using Ballast.ApiServer.Authentication;
 using Ballast.ApiServer.Bootstrap;
 using Ballast.ApiServer.FlowControl;
 using Ballast.ApiServer.Handlers;
-using Ballast.ApiServer.Tests.Configuration;
 using Ballast.ApiServer.Tests.Groups;
 using Ballast.ApiServer.Tests.Server;
 using Ballast.Testing;

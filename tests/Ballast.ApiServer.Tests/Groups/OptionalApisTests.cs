@@ -1,6 +1,6 @@
 using Ballast.ApiServer.Groups;
-using Ballast.ApiServer.Tests.Configuration;
 using Ballast.ComponentBase;
+using Ballast.Testing;
 
 namespace Ballast.ApiServer.Tests.Groups;
 

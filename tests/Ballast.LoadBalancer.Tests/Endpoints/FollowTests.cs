@@ -76,6 +76,21 @@ public class FollowTests
         );
     }
 
+    /// <summary>An idle connection of its own would hold up its shutdown, and with that all its clients.</summary>
+    [Fact]
+    public async Task A_list_through_the_balancer_itself_leaves_no_connection_open()
+    {
+        await using var cluster = new BalancerFixture();
+        var a = cluster.AddServer("a");
+        a.Api = _ => """{"metadata":{"resourceVersion":"7"},"items":[{"endpoints":[]}]}""";
+        cluster.Start(o => o with { Backends = [new("localhost", a.Port)], Kubeconfig = cluster.Authority.WriteKubeconfig() });
+        await cluster.LogsAsync("names no server");
+
+        cluster.Stop();
+
+        Assert.EndsWith("; 0 connections are left", await cluster.LogsAsync("Sent the clients away"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_server_off_the_list_is_forgotten_once_drained()
     {

@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Ballast.LoadBalancer.Backends;
 using Ballast.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ballast.LoadBalancer.Tests.Fixtures;
 
@@ -13,6 +12,7 @@ namespace Ballast.LoadBalancer.Tests.Fixtures;
 internal sealed class BalancerFixture : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
+    private readonly RecordedLog _log = new();
     private readonly bool _ownsAuthority;
     private readonly List<FakeApiServer> _servers = [];
 
@@ -45,17 +45,21 @@ internal sealed class BalancerFixture : IAsyncDisposable
             HealthCheckInterval = TimeSpan.FromMilliseconds(500),
             StatusBind = new(IPAddress.Loopback, 0),
         };
-        Balancer = new(
-            configure?.Invoke(options) ?? options,
-            Prometheus.Metrics.NewCustomRegistry(),
-            TimeProvider.System,
-            NullLoggerFactory.Instance
-        );
+        Balancer = new(configure?.Invoke(options) ?? options, Prometheus.Metrics.NewCustomRegistry(), TimeProvider.System, _log);
         Running = Balancer.RunAsync(_stop.Token);
         return this;
     }
 
     public void Stop() => _stop.Cancel();
+
+    /// <summary>Waits for a line of its log that has this text, and returns it.</summary>
+    public async Task<string> LogsAsync(string text)
+    {
+        await EventuallyAsync(() => _log.Lines.Any(HasText), $"it logs \"{text}\"");
+        return _log.Lines.First(HasText);
+
+        bool HasText(string line) => line.Contains(text, StringComparison.Ordinal);
+    }
 
     public Backend Backend(FakeApiServer server) => Balancer.Pool.Backends.Single(b => b.Address.Port == server.Port);
 
@@ -115,6 +119,7 @@ internal sealed class BalancerFixture : IAsyncDisposable
         await _stop.CancelAsync();
         await Running;
         Balancer?.Dispose();
+        _log.Dispose();
         if (_ownsAuthority)
             Authority.Dispose();
     }

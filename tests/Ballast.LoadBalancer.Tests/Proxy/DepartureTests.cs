@@ -32,6 +32,28 @@ public sealed class DepartureTests
         Assert.Equal(HttpStatusCode.InternalServerError, (await http.GetAsync(readyz, Cancel)).StatusCode);
     }
 
+    /// <summary>A client of HTTP/1.1 may keep a connection in its pool, and learn only at its next request that it has ended.</summary>
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public async Task A_balancer_that_stops_waits_for_an_idle_client_only_until_its_server_has_closed(bool serverCloses, int left)
+    {
+        await using var cluster = new BalancerFixture();
+        cluster.AddServer("a").Api = _ => "ok";
+        cluster.Start();
+        await using var connection = await cluster.ConnectAsync();
+        Assert.Equal("a", await BalancerFixture.RequestAsync(connection, "/name"));
+        if (serverCloses)
+        {
+            await connection.WriteAsync("\r\n"u8.ToArray(), Cancel); // The fake server closes at an empty request.
+            Assert.Equal(0, await connection.ReadAsync(new byte[1], Cancel));
+        }
+
+        cluster.Stop();
+
+        Assert.EndsWith($"; {left} connections are left", await cluster.LogsAsync("Sent the clients away"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_connection_that_is_held_back_is_not_refused_and_reaches_the_next_listener()
     {

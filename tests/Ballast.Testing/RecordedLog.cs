@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace Ballast.ApiServer.Tests.Configuration;
+namespace Ballast.Testing;
 
 /// <summary>Keeps what is logged.</summary>
-internal sealed class RecordedLog : ILoggerFactory, ILogger
+public sealed class RecordedLog : ILoggerFactory, ILogger
 {
     public ConcurrentQueue<string> Lines { get; } = [];
 
