@@ -1,5 +1,6 @@
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Authentication;
+using Ballast.ApiServer.Tests.Configuration;
 using Ballast.ApiServer.Tests.Server;
 using Ballast.ComponentBase.Commands;
 using Ballast.Testing;
