@@ -1,10 +1,10 @@
-result: failed
-passed: 0
-failed: 1
+result: passed
+passed: 1
+failed: 0
 skipped: 0
-minutes: 7
+minutes: 9
 ran: 'tests --long The_scenarios_of_the_API_and_the_leaders_pass_and_raise_their_alerts'
-commit: "2d7a04d9"
-package: 0.13.0-g89d8629d
+commit: "34c64af2"
+package: 0.13.0-g9fb949d2
 build: native
-sha256: 2b30f672b5d8f59383e0ee85ed0745a102fe5f37e9ea55b4c641932ae4f136fd
+sha256: dd46879e0a4ce13b75302e42d7e78c9f1c07723d493b7552af10f0016926f4f7
