@@ -2,5 +2,9 @@ result: passed
 passed: 7
 failed: 0
 skipped: 0
-minutes: 8
-commit: "748e70ab"
+minutes: 10
+ran: 'tests --long OperatorSuiteTests'
+commit: "2a237714"
+package: 0.13.0-g9fb949d2
+build: native
+sha256: dd46879e0a4ce13b75302e42d7e78c9f1c07723d493b7552af10f0016926f4f7
