@@ -2,9 +2,9 @@ result: passed
 passed: 100
 failed: 0
 skipped: 0
-minutes: 12
+minutes: 13
 ran: 'conformance --focus \[sig-api-machinery\].*\[Conformance\]'
-commit: "3d6a1cdc"
-package: 0.13.0-g5cd32540
+commit: "6d3e39e6"
+package: 0.13.0-g9fb949d2
 build: native
-sha256: aedc201f65cdad9ba2f3f38805f75cb09a4e54468ddb39ee8c185ba17916b908
+sha256: dd46879e0a4ce13b75302e42d7e78c9f1c07723d493b7552af10f0016926f4f7
