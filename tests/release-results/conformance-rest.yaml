@@ -1,10 +1,10 @@
-result: passed
-passed: 96
-failed: 0
+result: failed
+passed: 95
+failed: 1
 skipped: 0
-minutes: 3
+minutes: 5
 ran: 'conformance --skip \[sig-(api-machinery|apps|scheduling|node|storage)\]'
-commit: "3d6a1cdc"
-package: 0.13.0-g5cd32540
+commit: "41103485"
+package: 0.13.0-g9fb949d2
 build: native
-sha256: aedc201f65cdad9ba2f3f38805f75cb09a4e54468ddb39ee8c185ba17916b908
+sha256: dd46879e0a4ce13b75302e42d7e78c9f1c07723d493b7552af10f0016926f4f7
