@@ -2,9 +2,9 @@ result: passed
 passed: 11
 failed: 0
 skipped: 0
-minutes: 7
+minutes: 9
 ran: 'tests --long UpgradeTests KubernetesUpgradeTests CertificateTests CaRotationTests UpgradeToAnotherBuildTests'
-commit: "345234f9"
-package: 0.13.0-ge1694f7e
+commit: "e3042975"
+package: 0.13.0-g9fb949d2
 build: native
-sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c
+sha256: dd46879e0a4ce13b75302e42d7e78c9f1c07723d493b7552af10f0016926f4f7
