@@ -1,8 +1,10 @@
 result: passed
-passed: 39
+passed: 38
 failed: 0
 skipped: 0
-minutes: 20
-commit: "c340d709"
-package: 0.12.0-gc340d709
+minutes: 18
+ran: 'tests --long StoredFormatTests UpgradeRehearsalTests'
+commit: "45d622d9"
+package: 0.13.0-g9fb949d2
 build: native
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
