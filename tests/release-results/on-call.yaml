@@ -4,7 +4,7 @@ failed: 0
 skipped: 0
 minutes: 5
 ran: 'tests --long OnCallTests MonitoredClusterTests MachineMonitoringTests'
-commit: "345234f9"
-package: 0.13.0-ge1694f7e
+commit: "45d622d9"
+package: 0.13.0-g9fb949d2
 build: native
-sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
