@@ -2,8 +2,9 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 11
-commit: "0382ff55"
-package: 0.13.0-g82a0c0aa
+minutes: 12
+ran: 'tests --long The_scenarios_of_etcd_and_the_hosts_pass_and_raise_their_alerts'
+commit: "45d622d9"
+package: 0.13.0-g9fb949d2
 build: native
-sha256: e19bad2e9f6b62b5822cb651b96338a8cffb06c1af798b9ecdba89ca69dae525
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
