@@ -83,13 +83,16 @@ internal sealed class Aggregator(
 
     private RemoteApiService Follow(JsonObject apiService)
     {
-        if (
-            !_remotes.TryGetValue(RemoteApiService.VersionOf(apiService), out var known)
-            || !JsonNode.DeepEquals(known.Document["spec"], apiService["spec"])
-        )
-            return new(apiService, new(apiService.Object("spec")!, connections, proxy), time, log);
-        known.Document = apiService;
-        return known;
+        var known = _remotes.GetValueOrDefault(RemoteApiService.VersionOf(apiService));
+        if (known is not null && JsonNode.DeepEquals(known.Document["spec"], apiService["spec"]))
+        {
+            known.Document = apiService;
+            return known;
+        }
+        var remote = new RemoteApiService(apiService, new(apiService.Object("spec")!, connections, proxy), time, log);
+        if (known is not null)
+            remote.TakeOverFrom(known);
+        return remote;
     }
 
     private async Task MonitorAsync(RemoteApiService remote, CancellationToken cancel)

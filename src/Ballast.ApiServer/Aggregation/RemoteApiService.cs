@@ -28,6 +28,13 @@ internal sealed class RemoteApiService(JsonObject apiService, ExtensionServer se
     public static GroupVersion VersionOf(JsonObject apiService) =>
         new(apiService.Text("spec", "group"), apiService.Text("spec", "version"));
 
+    /// <summary>
+    /// Until its own first check, this offers what its predecessor has found. Otherwise each change of the spec, such as a renewed
+    /// <c>caBundle</c>, would take a working API out of discovery and OpenAPI for a moment.
+    /// </summary>
+    public void TakeOverFrom(RemoteApiService predecessor) =>
+        Api = predecessor.Api with { GroupPriority = Api.GroupPriority, VersionPriority = Api.VersionPriority };
+
     /// <summary>Fails fast only if this server and the stored condition agree: either of them may be behind, or cut off.</summary>
     public Task ServeAsync(ApiRequest request) =>
         IsAvailable || Document.Condition("Available").Text("status") == "True"

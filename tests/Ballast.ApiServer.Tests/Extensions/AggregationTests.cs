@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ApiServer.Registry;
@@ -12,6 +13,14 @@ public sealed class AggregationTests(ExtensionFixture fixture) : ExtensionTest(f
     private const string ApiService = "/apis/apiregistration.k8s.io/v1/apiservices/v1.wardle.example.com";
     private const string Root = "/apis/wardle.example.com/v1";
     private const string Flunders = Root + "/namespaces/default/flunders";
+
+    /// <summary>A condition does not name its spec, so the next test would take this <c>Passed</c> for its own.</summary>
+    public override async ValueTask DisposeAsync()
+    {
+        await SendAsync("DELETE", ApiService);
+        await Eventually.TrueAsync(async () => await DiscoveredAsync() is null, "the extension is gone from discovery");
+        await base.DisposeAsync();
+    }
 
     [Fact]
     public async Task Authorized_requests_arrive_with_the_users_identity_and_no_other()
@@ -117,6 +126,25 @@ public sealed class AggregationTests(ExtensionFixture fixture) : ExtensionTest(f
         var v2 = await GetAsync("/openapi/v2");
         Assert.Equal((true, false), (v2.Has("definitions", "Flunder"), v2.Has("paths", "/elsewhere")));
         Assert.Equal("pretty", v2.Objects("paths", Flunders, "parameters").Single().Text("name"));
+    }
+
+    [Fact]
+    public async Task An_extension_stays_in_discovery_and_OpenAPI_until_its_changed_spec_is_checked()
+    {
+        await RegisterAsync();
+        var duringChecks = new ConcurrentQueue<(string Freshness, int OpenApi)>();
+        var answer = Fixture.Handlers["apis"];
+        Fixture.Handlers["apis"] = async http =>
+        {
+            duringChecks.Enqueue(((await DiscoveredAsync()).Text("freshness"), (await SendAsync("GET", "/openapi/v3" + Root)).Code));
+            await answer(http);
+        };
+
+        await PatchAsync(ApiService, "spec: {groupPriorityMinimum: 1}");
+
+        await Eventually.TrueAsync(async () => (await GetAsync("/apis")).Objects("groups").Last().Text("name") == "wardle.example.com");
+        await Eventually.TrueAsync(() => !duringChecks.IsEmpty);
+        Assert.All(duringChecks, seen => Assert.Equal(("Current", 200), seen));
     }
 
     [Fact]

@@ -63,7 +63,7 @@ public abstract class ExtensionTest(ExtensionFixture fixture) : IAsyncLifetime
             await ServiceAsync("hooks", "backend", fixture.Port);
     }
 
-    public async ValueTask DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         await RemoveWebhooksAsync();
         GC.SuppressFinalize(this);
