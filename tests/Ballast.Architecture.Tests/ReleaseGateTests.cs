@@ -76,8 +76,18 @@ public sealed partial class ReleaseGateTests
             $"{Checkout}package a; touch src/B.cs src/C.cs; commit; eng/release drills etcd; eng/release --list | tr -s ' '"
         );
 
-        Assert.Matches(@"\ndrills release passed native 1.2.0-g\w{8} 2 the program has changed\n", output);
-        Assert.Matches(@"\nsuite release - - - it has not passed\netcd passed \w{8} 0 \n", output);
+        Assert.Matches(@"\ndrills release passed native 1.2.0-g\w{8} \w{8} 2 the program has changed\n", output);
+        Assert.Matches(@"\nsuite release - - - - it has not passed\netcd passed \w{8} - 0 \n", output);
+    }
+
+    [Fact]
+    public async Task The_list_tells_two_builds_of_one_commit_apart()
+    {
+        var (output, _) = await ScratchScript.RunAsync(
+            $"{Checkout}package a; eng/release drills; package b; eng/release suite; eng/release --list | tr -s ' '"
+        );
+
+        Assert.Matches(@"\ndrills release passed native (\S+) (\w{8}) 0 .*\nsuite release passed native \1 (?!\2)\w{8} 0 ", output);
     }
 
     [Theory]
