@@ -1,3 +1,4 @@
+using Ballast.ComponentBase.VirtualAddresses.Elections;
 using Ballast.ComponentBase.Waiting;
 using Ballast.LoadBalancer.Status;
 
@@ -18,13 +19,17 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
     // It is asked five times a second, and stays green for a whole interval after one lucky check of its own.
     private readonly PromptStreak _streak = new(answers: 20, TimeSpan.FromSeconds(1), time);
 
+    // A real clock would time a question out while this host is paused, and so blame a balancer that had no time to answer.
+    private readonly ElectionClock _clock = new(time);
+
     private bool _isReady;
     private bool _wasGreen;
     private volatile bool _hasFaltered;
     private volatile bool _canDepart;
     private long _askedAt;
     private long? _lastReady;
-    private Task<bool> _question = Task.FromResult(false);
+    private long? _unansweredSince;
+    private Task<bool?> _question = Task.FromResult<bool?>(false);
 
     /// <summary>Whether it is one that sends its clients away when it is stopped, and has not done so yet.</summary>
     public bool CanDepart => _canDepart;
@@ -32,21 +37,30 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
     /// <summary>Whether it has been green without a break: since it started, or for some seconds.</summary>
     public bool IsPrompt() => _streak.IsPrompt || !_hasFaltered;
 
-    /// <summary>Returns the last result without waiting, and starts the next check.</summary>
+    /// <summary>To be asked in each tick of the election. Returns the last result without waiting, and starts the next check.</summary>
     public bool IsReady()
     {
-        if (!_question.IsCompleted)
-            return _isReady;
-        _isReady = _question.Result;
-        if (time.GetElapsedTime(_askedAt) >= LeastInterval)
+        _clock.Advance();
+        if (_question.IsCompleted)
         {
-            _askedAt = time.GetTimestamp();
-            _question = AskAsync();
+            if (_question.Result is { } isReady)
+            {
+                _isReady = isReady;
+                _unansweredSince = null;
+            }
+            if (time.GetElapsedTime(_askedAt) >= LeastInterval)
+            {
+                _askedAt = time.GetTimestamp();
+                _unansweredSince ??= _clock.Now;
+                _question = AskAsync();
+            }
         }
-        return _isReady;
+        var hangs = _unansweredSince is { } asked && _clock.Since(asked) >= ElectionClock.Timeout;
+        return _isReady && !hangs;
     }
 
-    internal async Task<bool> AskAsync()
+    /// <returns>Whether it is ready; null if the question timed out.</returns>
+    internal async Task<bool?> AskAsync()
     {
         try
         {
@@ -66,8 +80,9 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
         {
             _canDepart = false;
             _streak.Answered(isGood: false);
-            if (unavailable is HttpRequestException) // Its port is closed, so the next answer is another process's.
-                _wasGreen = _hasFaltered = false;
+            if (unavailable is OperationCanceledException)
+                return null;
+            _wasGreen = _hasFaltered = false; // Its port is closed, so the next answer is another process's.
             return false;
         }
     }

@@ -5,7 +5,7 @@ namespace Ballast.ComponentBase.VirtualAddresses.Elections;
 /// It stands almost still while this process is stalled. Suppose that the hypervisor pauses all hosts for 5 s. By a real clock, each would
 /// wake up, find that it has not heard the holder for 5 s, and take the address. By this clock, 200 ms have passed.
 /// </remarks>
-internal sealed class ElectionClock(TimeProvider time)
+public sealed class ElectionClock(TimeProvider time)
 {
     /// <summary>A moment so long ago that every timeout has passed.</summary>
     public const long Never = int.MinValue;
