@@ -4,7 +4,7 @@ failed: 0
 skipped: 0
 minutes: 9
 ran: 'tests --long The_scenarios_of_the_API_and_the_leaders_pass_and_raise_their_alerts'
-commit: "34c64af2"
+commit: "73399d23"
 package: 0.13.0-g9fb949d2
 build: native
-sha256: dd46879e0a4ce13b75302e42d7e78c9f1c07723d493b7552af10f0016926f4f7
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
