@@ -1,10 +1,7 @@
-result: failed
-passed: 124
-failed: 1
+result: passed
+passed: 125
+failed: 0
 skipped: 0
-minutes: 26
+minutes: 29
 ran: 'tests --clusters --part 1/2'
-commit: "49095705"
-package: 0.13.0-ge1694f7e
-build: native
-sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c
+commit: "55b83658"
