@@ -1,0 +1,10 @@
+result: passed
+passed: 1
+failed: 0
+skipped: 0
+minutes: 10
+ran: 'tests --long It_grows_is_upgraded_and_gets_new_CAs'
+commit: "bc741132"
+package: 0.13.0-g9fb949d2
+build: native
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
