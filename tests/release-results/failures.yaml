@@ -2,9 +2,6 @@ result: passed
 passed: 14
 failed: 0
 skipped: 0
-minutes: 9
+minutes: 16
 ran: 'tests --long HostFailureTests FrozenLeaderTests FrontRestartTests LoadBalancerTests DeadWebhookTests BrokenAdmissionTests'
-commit: "65692c06"
-package: 0.13.0-ge1694f7e
-build: native
-sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c
+commit: "4f3cdbfc"
