@@ -1,7 +1,7 @@
-result: failed
-passed: 5
-failed: 1
+result: passed
+passed: 6
+failed: 0
 skipped: 0
-minutes: 10
+minutes: 9
 ran: 'checkout --long PackageTests'
-commit: "fb69c93f"
+commit: "5fa79b05"
