@@ -46,7 +46,8 @@ public sealed class ClockTests : ClusterTest
             Cancel
         );
 
-        for (var quarter = 0; quarter < 4; quarter++)
+        // The fourth jump passes the job's time. A timer that is set during a jump counts from its end, so a fifth one follows.
+        for (var jump = 0; jump < 5; jump++)
             await Cluster.Faults.AdvanceClockAsync(TimeSpan.FromHours(6), Cancel);
 
         await UntilAsync("the job has a pod", async () => (await PodsAsync()).Count == 1);
