@@ -17,6 +17,7 @@ public sealed class AggregationTests(ExtensionFixture fixture) : ExtensionTest(f
     /// <summary>A condition does not name its spec, so the next test would take this <c>Passed</c> for its own.</summary>
     public override async ValueTask DisposeAsync()
     {
+        await SendAsync("DELETE", "/apis/apiregistration.k8s.io/v1/apiservices/v1beta1.metrics.k8s.io");
         await SendAsync("DELETE", ApiService);
         await Eventually.TrueAsync(async () => await DiscoveredAsync() is null, "the extension is gone from discovery");
         await base.DisposeAsync();
