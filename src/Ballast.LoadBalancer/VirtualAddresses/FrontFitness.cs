@@ -7,7 +7,8 @@ namespace Ballast.LoadBalancer.VirtualAddresses;
 /// <summary>Whether a balancer should hold the virtual address, by the health of its servers. For the holder's loop alone.</summary>
 internal sealed class FrontFitness(IEnumerable<Backend> servers, HealthMonitor health, TimeProvider time)
 {
-    private long? _lastReached;
+    private readonly ReadinessGrace _grace = new(time);
+    private bool _hasReached;
     private bool _hasFaltered;
 
     public Candidacy Candidacy => new(() => IsFit() ? Fitness.Fit : Fitness.Unfit) { IsPrompt = IsPrompt, ServesItself = ReachesServer };
@@ -19,10 +20,16 @@ internal sealed class FrontFitness(IEnumerable<Backend> servers, HealthMonitor h
 
     private bool IsFit()
     {
+        _grace.Tick();
         if (ReachesServer())
-            _lastReached = time.GetTimestamp();
-        else if (_lastReached is not null)
+        {
+            _hasReached = true;
+            _grace.Renew();
+        }
+        else if (_hasReached)
+        {
             _hasFaltered = true;
-        return _lastReached is { } reached && time.GetElapsedTime(reached) < LocalBalancerProbe.Grace;
+        }
+        return _grace.Lasts;
     }
 }

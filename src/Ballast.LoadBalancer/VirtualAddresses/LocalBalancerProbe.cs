@@ -9,10 +9,6 @@ namespace Ballast.LoadBalancer.VirtualAddresses;
 /// <param name="readyz">Green while it reaches a ready API server.</param>
 internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvider time)
 {
-    // While etcd elects a leader no API server is ready, and some balancer is the first to see them recover. That must not move the
-    // address, because a move breaks every connection. A balancer that does not answer at all gets no such grace.
-    internal static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
-
     /// <summary>Every other tick of the election.</summary>
     private static readonly TimeSpan LeastInterval = TimeSpan.FromMilliseconds(150);
 
@@ -22,12 +18,14 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
     // A real clock would time a question out while this host is paused, and so blame a balancer that had no time to answer.
     private readonly ElectionClock _clock = new(time);
 
+    // Only for a red answer. A balancer that does not answer at all gets no grace.
+    private readonly ReadinessGrace _grace = new(time);
+
     private bool _isReady;
     private bool _wasGreen;
     private volatile bool _hasFaltered;
     private volatile bool _canDepart;
     private long _askedAt;
-    private long? _lastReady;
     private long? _unansweredSince;
     private Task<bool?> _question = Task.FromResult<bool?>(false);
 
@@ -41,6 +39,7 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
     public bool IsReady()
     {
         _clock.Advance();
+        _grace.Tick();
         if (_question.IsCompleted)
         {
             if (_question.Result is { } isReady)
@@ -71,10 +70,10 @@ internal sealed class LocalBalancerProbe(HttpClient http, Uri readyz, TimeProvid
             _hasFaltered |= _wasGreen && !answer.IsSuccessStatusCode;
             _wasGreen |= answer.IsSuccessStatusCode;
             if (departed == "true")
-                _lastReady = null;
+                _grace.End();
             else if (answer.IsSuccessStatusCode)
-                _lastReady = time.GetTimestamp();
-            return _lastReady is { } ready && time.GetElapsedTime(ready) < Grace;
+                _grace.Renew();
+            return _grace.Lasts;
         }
         catch (Exception unavailable) when (unavailable is HttpRequestException or OperationCanceledException)
         {

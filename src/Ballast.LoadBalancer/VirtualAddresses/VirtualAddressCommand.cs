@@ -3,6 +3,7 @@ using System.Net;
 using Ballast.ComponentBase.Commands;
 using Ballast.ComponentBase.Http;
 using Ballast.ComponentBase.VirtualAddresses;
+using Ballast.ComponentBase.VirtualAddresses.Elections;
 using Ballast.ComponentBase.Waiting;
 using Microsoft.Extensions.Logging;
 
@@ -14,7 +15,8 @@ public static class VirtualAddressCommand
     /// <summary>How long the address stays after SIGTERM, for a balancer that is being stopped too and sends its clients away.</summary>
     private static readonly TimeSpan UntilDeparted = TimeSpan.FromSeconds(3);
 
-    private static readonly TimeSpan StatusTimeout = TimeSpan.FromMilliseconds(700);
+    /// <summary>Only ends a request, so that the next can begin. <see cref="LocalBalancerProbe"/> decides when a balancer hangs.</summary>
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromMilliseconds(ElectionClock.Timeout);
 
     public static Command Create() =>
         ComponentCommand.Create(

@@ -7,18 +7,32 @@ namespace Ballast.LoadBalancer.Tests.VirtualAddresses;
 public sealed class LocalBalancerProbeTests
 {
     [Theory]
-    [InlineData(HttpStatusCode.ServiceUnavailable, 3, true)]
-    [InlineData(HttpStatusCode.ServiceUnavailable, 5, false)]
-    [InlineData(null, 0, false)]
-    public async Task It_stays_fit_through_an_etcd_election_but_not_if_it_dies(HttpStatusCode? answer, int seconds, bool fit)
+    [InlineData(HttpStatusCode.ServiceUnavailable, 45, true)]
+    [InlineData(HttpStatusCode.ServiceUnavailable, 55, false)]
+    [InlineData(null, 3, false)]
+    public void It_stays_fit_through_an_etcd_election_but_not_if_it_dies(HttpStatusCode? answer, int ticks, bool fit)
     {
         var (time, status) = (new FakeTimeProvider(), new Readyz());
         using var http = new HttpClient(status);
         var balancer = new LocalBalancerProbe(http, new("http://127.0.0.1/readyz"), time);
-        Assert.True(await balancer.AskAsync());
+        Assert.True(Ticks(balancer, time, count: 3)[^1]);
         status.Answer = answer;
-        time.Advance(TimeSpan.FromSeconds(seconds));
-        Assert.Equal(fit, await balancer.AskAsync());
+        Assert.Equal(fit, Ticks(balancer, time, ticks)[^1]);
+    }
+
+    [Fact]
+    public void It_stays_fit_through_the_etcd_election_that_follows_a_pause_of_all_hosts()
+    {
+        var (time, status) = (new FakeTimeProvider(), new Readyz());
+        using var http = new HttpClient(status);
+        var balancer = new LocalBalancerProbe(http, new("http://127.0.0.1/readyz"), time);
+        Assert.True(Ticks(balancer, time, count: 3)[^1]);
+
+        time.Advance(TimeSpan.FromSeconds(30));
+        status.Answer = HttpStatusCode.ServiceUnavailable;
+
+        Assert.All(Ticks(balancer, time, count: 40), Assert.True);
+        Assert.False(Ticks(balancer, time, count: 15)[^1]);
     }
 
     /// <param name="answers">Green, red, or none because it restarts.</param>
