@@ -40,6 +40,9 @@ internal sealed class EffectAudit(
 
     private JsonNode[] Steps => [.. plan["steps"]!.AsArray().OfType<JsonNode>()];
 
+    /// <summary>That step is a control plane's, but also sets up the hosts of etcd, whose members an interrupted run has started.</summary>
+    private bool RestoresCluster => Steps.Any(step => $"{step["action"]}" == "Restore");
+
     /// <returns>Null if the dry run fails, or is that of a release which shows no effects.</returns>
     public static async Task<EffectAudit?> BeginAsync(SshDatacenter laptop, string command)
     {
@@ -101,6 +104,7 @@ internal sealed class EffectAudit(
 
     private bool MayRestart(string host, string component) =>
         (bool)plan["isPreliminary"]!
+        || (component == "etcd" && RestoresCluster)
         || Steps
             .Where(step => $"{step["host"]}" == host || $"{step["host"]}" == "")
             .Any(step =>
