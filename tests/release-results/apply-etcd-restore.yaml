@@ -1,10 +1,10 @@
-result: failed
-passed: 0
-failed: 1
+result: passed
+passed: 1
+failed: 0
 skipped: 0
-minutes: 9
+minutes: 8
 ran: 'tests --long EtcdHostRestoreTests'
-commit: "9996c39c"
+commit: "f250af83"
 package: 0.13.0-g9fb949d2
 build: native
 sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
