@@ -1,8 +1,10 @@
-result: passed
-passed: 1
-failed: 0
+result: failed
+passed: 0
+failed: 1
 skipped: 0
-minutes: 10
-commit: "9123ef79"
-package: 0.12.0-gc340d709
+minutes: 2
+ran: 'tests --long An_older_release_is_upgraded_and_named_after_a_rollback'
+commit: "1b76f99e"
+package: 0.13.0-g9fb949d2
 build: native
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
