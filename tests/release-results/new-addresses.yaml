@@ -2,7 +2,9 @@ result: passed
 passed: 4
 failed: 0
 skipped: 0
-minutes: 9
-commit: "f59bff04"
-package: 0.12.0-gcac5a7bc
+minutes: 14
+ran: 'tests --long NewAddressTests'
+commit: "1b76f99e"
+package: 0.13.0-g9fb949d2
 build: native
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
