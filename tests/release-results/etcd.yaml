@@ -1,8 +1,10 @@
 result: passed
-passed: 6
+passed: 9
 failed: 0
 skipped: 0
-minutes: 13
-commit: "31a989b0"
-package: 0.12.0-g31a989b0
+minutes: 12
+ran: 'tests --long EtcdSelfRepairTests RestoreTests FloodTests DegradedComponentTests'
+commit: "decaf3da"
+package: 0.13.0-g9fb949d2
 build: native
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
