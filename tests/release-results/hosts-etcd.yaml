@@ -3,6 +3,8 @@ passed: 11
 failed: 0
 skipped: 0
 minutes: 7
-commit: "31a989b0"
-package: 0.12.0-g31a989b0
+ran: 'tests --long EtcdRejoinTests ExternalEtcdTests WitnessTests'
+commit: "625bbbad"
+package: 0.13.0-g9fb949d2
 build: native
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
