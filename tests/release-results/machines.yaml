@@ -3,6 +3,8 @@ passed: 3
 failed: 0
 skipped: 0
 minutes: 3
-commit: "8d431f43"
-package: 0.12.0-gb246e0e4
+ran: 'tests --long MachineCareTests Ipv6OnlyTests'
+commit: "22a91b69"
+package: 0.13.0-g9fb949d2
 build: native
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
