@@ -2,6 +2,6 @@ result: passed
 passed: 14
 failed: 0
 skipped: 0
-minutes: 16
+minutes: 13
 ran: 'tests --long HostFailureTests FrozenLeaderTests FrontRestartTests LoadBalancerTests DeadWebhookTests BrokenAdmissionTests'
-commit: "4f3cdbfc"
+commit: "676680bc"
