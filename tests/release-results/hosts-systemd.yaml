@@ -2,6 +2,6 @@ result: passed
 passed: 7
 failed: 0
 skipped: 0
-minutes: 8
+minutes: 11
 ran: 'tests --long SystemdTests SystemdWorkerTests VirtualAddressTests ControlPlaneVipTests AddOnTests'
-commit: "5fa79b05"
+commit: "676680bc"
