@@ -4,7 +4,7 @@ failed: 0
 skipped: 0
 minutes: 5
 ran: 'tests --long DrillCommandTests'
-commit: "0f2ddb7d"
-package: 0.13.0-g38f75f85
+commit: "21c66eb6"
+package: 0.13.0-g9fb949d2
 build: native
-sha256: c5a9f98dc28a46440bb68d2b1da3dccd0238b7600fc5435a2c1a0ae25b92ab56
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
