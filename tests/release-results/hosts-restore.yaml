@@ -2,7 +2,9 @@ result: passed
 passed: 5
 failed: 0
 skipped: 0
-minutes: 10
-commit: "b246e0e4"
-package: 0.12.0-gb246e0e4
+minutes: 11
+ran: 'tests --long MachineRestoreTests MachineRotationTests'
+commit: "942cc4ef"
+package: 0.13.0-g9fb949d2
 build: native
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
