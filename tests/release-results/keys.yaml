@@ -3,6 +3,8 @@ passed: 2
 failed: 0
 skipped: 0
 minutes: 8
-commit: "c3cf6fff"
-package: 0.12.0-gc340d709
+ran: 'tests --long KeyRotationTests'
+commit: "942cc4ef"
+package: 0.13.0-g9fb949d2
 build: native
+sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
