@@ -23,7 +23,8 @@ public sealed class ReleaseUpgradeTests
         # A release is built with the SDK that its global.json names.
         if ! dotnet --version >/dev/null 2>&1; then
           sdk=$(sed -nE 's/.*"version": "([0-9]+)\..*/\1/p' global.json)
-          micromamba create --yes --quiet --prefix "$PWD/out/sdk" --override-channels --channel conda-forge "dotnet=$sdk" >&2
+          # The package "dotnet" can lag behind, and SDK 10.0.100 fails on 0.10.0 with false warnings (CS8620).
+          micromamba create --yes --quiet --prefix "$PWD/out/sdk" --override-channels --channel conda-forge "dotnet-sdk=$sdk" >&2
           export DOTNET_ROOT=$PWD/out/sdk/lib/dotnet PATH=$PWD/out/sdk/lib/dotnet:$PATH
         fi
         eng/build >&2
