@@ -198,10 +198,12 @@ public sealed class JobGateTests : IAsyncLifetime
     public async Task A_job_that_hangs_and_ignores_its_token_gives_its_turn_back_at_its_limit(bool isEssential)
     {
         var (begun, hang) = (new TaskCompletionSource(), new TaskCompletionSource<bool>());
-        var hanging = Gate("cp2").RunAsync(isEssential ? Snapshot : Proof, HangAsync, Cancel);
+        // A short limit instead of jumps: one jump too many would time the release out, and leave the Lease to expire.
+        var job = (isEssential ? Snapshot : Proof) with { Limit = TimeSpan.FromSeconds(2) };
+        var hanging = Gate("cp2").RunAsync(job, HangAsync, Cancel);
         await begun.Task;
 
-        await AdvanceUntilAsync(async () => (await TurnAsync()).Length == 0, TimeSpan.FromMinutes(1));
+        await Eventually.TrueAsync(async () => (await TurnAsync()).Length == 0, "the turn is free");
 
         Assert.True(await RunAsync(Proof));
         Assert.False(hanging.IsCompleted);
