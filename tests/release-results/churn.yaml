@@ -2,6 +2,6 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 16
+minutes: 17
 ran: 'checkout --long TenantChurnTests'
-commit: "3d6a1cdc"
+commit: "3b44e29d"
