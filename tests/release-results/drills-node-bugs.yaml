@@ -2,5 +2,6 @@ result: passed
 passed: 4
 failed: 0
 skipped: 0
-minutes: 6
-commit: "53afa0b9"
+minutes: 9
+ran: 'checkout --long A_kubelet_that_does_not_keep_its_promise_is_caught_with_two_writers A_controller_that_gives_a_node_up_at_once_is_caught_by_a_flapping_link A_controller_that_evicts_all_pods_of_a_dead_node_is_caught_by_a_short_outage A_node_that_ignores_its_peers_is_caught_while_the_control_planes_are_away'
+commit: "3da17728"
