@@ -2,7 +2,9 @@ result: passed
 passed: 3
 failed: 0
 skipped: 0
-minutes: 8
-commit: "34aa037c"
-package: 0.12.0-gb246e0e4
+minutes: 11
+ran: 'tests --long DebianTests'
+commit: "3b44e29d"
+package: 0.13.0-g3da17728
 build: native
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
