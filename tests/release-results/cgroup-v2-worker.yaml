@@ -2,7 +2,9 @@ result: passed
 passed: 5
 failed: 0
 skipped: 0
-minutes: 9
-commit: "099aaeef"
-package: 0.12.0-gb246e0e4
+minutes: 10
+ran: 'tests --long CgroupV2WorkerTests'
+commit: "26882f1d"
+package: 0.13.0-g3da17728
 build: native
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
