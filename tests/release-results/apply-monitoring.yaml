@@ -2,7 +2,9 @@ result: passed
 passed: 2
 failed: 0
 skipped: 0
-minutes: 11
-commit: "c340d709"
-package: 0.12.0-gc340d709
+minutes: 14
+ran: 'tests --long AlertingTests MonitorLifeTests'
+commit: "26882f1d"
+package: 0.13.0-g3da17728
 build: native
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
