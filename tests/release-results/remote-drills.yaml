@@ -2,7 +2,9 @@ result: passed
 passed: 2
 failed: 0
 skipped: 0
-minutes: 8
-commit: "de925319"
-package: 0.12.0-ge54e3741
+minutes: 10
+ran: 'tests --long FileDrillTests'
+commit: "39916f37"
+package: 0.13.0-g3da17728
 build: native
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
