@@ -2,7 +2,9 @@ result: passed
 passed: 4
 failed: 0
 skipped: 0
-minutes: 7
-commit: "36e94071"
-package: 0.12.0-gb246e0e4
+minutes: 6
+ran: 'tests --long RevocationTests FileRevocationTests'
+commit: "9c0c5a6d"
+package: 0.13.0-g3da17728
 build: native
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
