@@ -2,7 +2,9 @@ result: passed
 passed: 3
 failed: 0
 skipped: 0
-minutes: 4
-commit: "952ee7d6"
-package: 0.13.0-g9f512381
+minutes: 6
+ran: 'tests --long NewestProgramsTests ReplacedRuntimeTests'
+commit: "56902791"
+package: 0.13.0-g3da17728
 build: native
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
