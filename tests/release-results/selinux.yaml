@@ -2,7 +2,9 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 17
-commit: "375611ab"
-package: 0.13.0-g57469483
+minutes: 12
+ran: 'tests --long SELinuxTests'
+commit: "9c0c5a6d"
+package: 0.13.0-g3da17728
 build: native
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
