@@ -2,5 +2,9 @@ result: passed
 passed: 2
 failed: 0
 skipped: 0
-minutes: 8
-commit: "a8900c1d"
+minutes: 5
+ran: 'tests --long BrokenNodeTests'
+commit: "eb8b8225"
+package: 0.13.0-g3da17728
+build: native
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
