@@ -4,7 +4,7 @@ failed: 0
 skipped: 0
 minutes: 7
 ran: 'tests --long NodeBudgetTests'
-commit: "e2b01f12"
-package: 0.13.0-g38f75f85
+commit: "56902791"
+package: 0.13.0-g3da17728
 build: native
-sha256: c5a9f98dc28a46440bb68d2b1da3dccd0238b7600fc5435a2c1a0ae25b92ab56
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
