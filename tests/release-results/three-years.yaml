@@ -2,5 +2,9 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 12
-commit: "ddf15e35"
+minutes: 6
+ran: 'tests --long ThreeYearsTests'
+commit: "56902791"
+package: 0.13.0-g3da17728
+build: native
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
