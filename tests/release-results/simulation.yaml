@@ -2,5 +2,6 @@ result: passed
 passed: 14
 failed: 0
 skipped: 0
-minutes: 26
-commit: "e54e3741"
+minutes: 18
+ran: 'checkout --long MonthTests LinkStateTests'
+commit: "eb8b8225"
