@@ -198,7 +198,7 @@ public sealed class JobGateTests : IAsyncLifetime
     public async Task A_job_that_hangs_and_ignores_its_token_gives_its_turn_back_at_its_limit(bool isEssential)
     {
         var (begun, hang) = (new TaskCompletionSource(), new TaskCompletionSource<bool>());
-        // A short limit instead of jumps: one jump too many would time the release out, and leave the Lease to expire.
+        // The limit passes in real time. A jump of the clock could time out the release of the Lease, which would keep its holder.
         var job = (isEssential ? Snapshot : Proof) with { Limit = TimeSpan.FromSeconds(2) };
         var hanging = Gate("cp2").RunAsync(job, HangAsync, Cancel);
         await begun.Task;
