@@ -38,4 +38,15 @@ public sealed class MechanismTests
             where Regex.IsMatch(source.Text, @"using var (\w+) = new TcpListener.*\n.*\n *return .*\1\.LocalEndpoint")
             select $"{project.Name}/{source.Path} returns the port of a closed listener: use TestPort.Reserve"
         );
+
+    /// <summary>A listener that was only closed lives on in any process that is being started at that moment.</summary>
+    [Fact]
+    public void No_test_frees_a_port_by_closing_a_listener() =>
+        Repository.AssertNone(
+            from project in Repository.Projects("tests")
+            from source in project.Sources
+            from Match listener in Regex.Matches(source.Text, @"var (\w+) = new TcpListener\(")
+            where source.Text.Contains($" {listener.Groups[1]}.Stop();", StringComparison.Ordinal)
+            select $"{project.Name}/{source.Path} calls {listener.Groups[1]}.Stop: use StopListening"
+        );
 }

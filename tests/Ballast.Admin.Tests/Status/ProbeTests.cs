@@ -61,7 +61,7 @@ public sealed class ProbeTests
         var late = await asked;
         Assert.Equal((false, true, "it could not be asked in time"), (late.Healthy, late.Unknown, late.Error));
 
-        listener.Stop();
+        listener.StopListening();
         using var another = new EtcdClient(new EtcdOptions([member]), TimeProvider.System);
         var away = await EtcdMemberStatus.AskAsync(another, "etcd-1", member, _time, Cancel);
         Assert.Equal((false, false), (away.Healthy, away.Unknown));

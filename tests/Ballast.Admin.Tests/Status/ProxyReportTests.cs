@@ -70,7 +70,7 @@ public sealed class ProxyReportTests
         Assert.Equal($"127.0.0.1:{port} does not answer in time", await probe.RunAsync(TimeProvider.System, Cancel));
         Assert.Empty(await new ProxyReports(TestPort.Reserve(), kubeletPort: port).ProblemsAsync(Hosts, Cancel));
 
-        lossy.Stop();
+        lossy.StopListening();
         Assert.Equal("it does not listen, and has exited with: an old error", await probe.RunAsync(TimeProvider.System, Cancel));
     }
 
@@ -82,7 +82,7 @@ public sealed class ProxyReportTests
         var reports = new ProxyReports(TestPort.Reserve(), ((IPEndPoint)kubelet.LocalEndpoint).Port);
         Assert.Empty(await reports.ProblemsAsync(Hosts, Cancel));
 
-        kubelet.Stop();
+        kubelet.StopListening();
 
         Assert.Equal("kube-proxy@w1 is not ready", Assert.Single(await reports.ProblemsAsync(Hosts, Cancel)).Summary);
     }

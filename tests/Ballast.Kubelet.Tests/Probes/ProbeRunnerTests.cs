@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Ballast.ComponentBase.Serving;
 using Ballast.Kubelet.Probes;
 using Ballast.Kubelet.Runtimes;
+using Ballast.Testing;
 using k8s.Models;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -233,7 +234,7 @@ public sealed class ProbeRunnerTests : IDisposable
             TimeoutSeconds = 10,
         };
         Assert.Null(await _runner.RunAsync(probe, Target(), Cancel));
-        listener.Stop();
+        listener.StopListening();
         var refused = $"dial tcp 127.0.0.1:{port}: connect: connection refused";
         Assert.Equal(refused, await _runner.RunAsync(probe, Target(), Cancel));
         Assert.Equal($"Get \"http://127.0.0.1:{port}/\": {refused}", await _runner.RunAsync(Get(port), Target(), Cancel));

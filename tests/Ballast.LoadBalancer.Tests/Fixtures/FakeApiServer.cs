@@ -68,7 +68,7 @@ internal sealed class FakeApiServer : IAsyncDisposable
     public void Kill()
     {
         _alive.Cancel();
-        _listener.Dispose();
+        _listener.StopListening();
         foreach (var socket in _open.Keys)
             socket.Abort();
     }

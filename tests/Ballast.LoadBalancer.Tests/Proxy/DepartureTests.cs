@@ -66,7 +66,7 @@ public sealed class DepartureTests
         var connecting = client.ConnectAsync(endpoint, Cancel).AsTask();
         await Task.Delay(100, Cancel);
         Assert.False(connecting.IsCompleted);
-        leaving.Stop();
+        leaving.StopListening();
         using var next = new TcpListener(endpoint);
         next.Start();
 

@@ -116,7 +116,7 @@ public sealed class NodeProberTests : IDisposable
         using var accepted = await listener.AcceptSocketAsync(cancel);
         await accepted.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status} \r\n\r\n"), cancel);
         Assert.Equal(isReady, await asked);
-        listener.Stop();
+        listener.StopListening();
         Assert.Null(await probes.IsReady(target, cancel));
     }
 

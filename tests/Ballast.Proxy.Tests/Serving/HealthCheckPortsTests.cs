@@ -20,7 +20,7 @@ public sealed class HealthCheckPortsTests
         var checks = new HealthCheckPorts(() => true, NullLoggerFactory.Instance);
         checks.Set(new("default", "web"), port, 2);
         await checks.ListenAsync([address]);
-        squatter.Stop();
+        squatter.StopListening();
         await checks.ListenAsync([address]);
         Assert.Equal(
             """{"service":{"namespace":"default","name":"web"},"localEndpoints":2,"serviceProxyHealthy":true}""",

@@ -113,6 +113,7 @@ public sealed class HealthTests(Lab lab) : LabTest(lab)
             squatter.Start();
             await RebootAsync();
             await Eventually.TrueAsync(async () => await Record.ExceptionAsync(() => Lab.RecoverAsync(hasFailed: false)) is not null);
+            squatter.StopListening();
         }
         await RebootAsync();
         await AnswersAsync("/livez", 200);
