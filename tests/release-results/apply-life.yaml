@@ -4,7 +4,7 @@ failed: 0
 skipped: 0
 minutes: 11
 ran: 'tests --long Its_first_control_plane_is_wiped_and_then_all_machines_are_lost HinderedRestoreTests'
-commit: "a663b4e5"
-package: 0.13.0-g9fb949d2
+commit: "5c3e626d"
+package: 0.13.0-g3da17728
 build: native
-sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
+sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
