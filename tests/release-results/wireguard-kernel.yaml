@@ -1,6 +1,7 @@
 result: passed
-passed: 21
+passed: 23
 failed: 0
 skipped: 0
-minutes: 22
-commit: "9c9d42cb"
+minutes: 41
+ran: 'tests --long KernelWireGuardTests WireGuardFailureTests'
+commit: "fcd995b3"
