@@ -1,8 +1,7 @@
 result: passed
-passed: 197
+passed: 195
 failed: 0
 skipped: 0
-minutes: 21
-commit: "398c979a"
-package: 0.12.0-gcac5a7bc
-build: native
+minutes: 23
+ran: 'conformance --focus \[sig-(node|storage)\].*\[Conformance\]'
+commit: "fcd995b3"
