@@ -2,7 +2,6 @@ result: passed
 passed: 71
 failed: 0
 skipped: 0
-minutes: 26
-commit: "398c979a"
-package: 0.12.0-gcac5a7bc
-build: native
+minutes: 21
+ran: 'conformance --focus \[sig-(apps|scheduling)\].*\[Conformance\]'
+commit: "fcd995b3"
