@@ -1,6 +1,7 @@
-result: passed
-passed: 8201
-failed: 0
+result: failed
+passed: 9833
+failed: 2
 skipped: 0
-minutes: 12
-commit: "5c5f83ce"
+minutes: 22
+ran: 'checkout --quick --delays'
+commit: "40e79686"
