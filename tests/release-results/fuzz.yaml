@@ -1,6 +1,7 @@
-result: passed
-passed: 1
+result: failed
+passed: 0
 failed: 0
 skipped: 0
-minutes: 20
-commit: "87c685c2"
+minutes: 1
+ran: 'fuzz'
+commit: "72528f61"
