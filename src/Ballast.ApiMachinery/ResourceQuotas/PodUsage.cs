@@ -32,6 +32,10 @@ public static class PodUsage
         return usage;
     }
 
+    /// <summary>What the pod's spec requests in all, without its overhead.</summary>
+    public static Dictionary<string, Quantity> Requests(V1Pod pod) =>
+        Total(pod, (container, _) => Amounts.From(container.Resources?.Requests), pod.Spec.Resources?.Requests);
+
     // A container that is resized down pays for its old size until its node has shrunk it.
     private static Dictionary<string, Quantity> RequestsOf(V1Container container, V1ContainerStatus? status) =>
         status?.Resources is { } actual

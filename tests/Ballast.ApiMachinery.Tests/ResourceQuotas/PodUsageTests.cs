@@ -21,4 +21,11 @@ public sealed class PodUsageTests
         var limit = usage.TryGetValue("limits.cpu", out var amount) ? $"{amount}" : "none";
         Assert.Equal(requestAndLimit, $"{usage["requests.cpu"]} {limit}");
     }
+
+    [Theory]
+    [InlineData(Small + ", status: {containerStatuses: [{name: a, resources: {requests: {cpu: 2}}}]}", "1")]
+    [InlineData("spec: {overhead: {cpu: 1}, containers: [{name: a, resources: {requests: {cpu: 2}}}]}", "2")]
+    [InlineData("spec: {initContainers: [{name: i, resources: {requests: {cpu: 3}}}], containers: [{name: a}]}", "3")]
+    public void The_requests_of_a_pod_are_the_peak_of_its_spec_without_the_overhead(string pod, string cpu) =>
+        Assert.Equal(cpu, PodUsage.Requests(KubernetesYaml.Deserialize<V1Pod>($"{{{pod}}}"))["cpu"].ToString());
 }

@@ -304,6 +304,28 @@ public sealed class PodLifecycleTests : KubeletOnFakeCri
         static string Reported(V1Pod pod) => $"{pod.Status.AllocatedResources["cpu"]} {pod.Status.Resources.Limits["cpu"]}";
     }
 
+    [Theory]
+    [InlineData("null", "cpu=300m memory=1088Mi")]
+    [InlineData("{requests: {cpu: 1}}", "cpu=1 memory=1088Mi")]
+    public async Task A_pod_reports_all_that_is_allocated_to_it(string own, string expected)
+    {
+        Run(Runtime);
+
+        var pod = await StartAsync(
+            "pod",
+            $$"""
+            resources: {{own}}
+            containers:
+            - {name: app, image: image, resources: {requests: {cpu: 100m, memory: 1Gi} } }
+            - {name: other, image: image, resources: {requests: {cpu: 200m, memory: 64Mi} } }
+            """
+        );
+
+        var allocated = pod.Status.AllocatedResources;
+        Assert.NotNull(allocated);
+        Assert.Equal(expected, string.Join(' ', allocated.Select(a => $"{a.Key}={a.Value}").Order(StringComparer.Ordinal)));
+    }
+
     [Fact]
     public async Task A_pod_without_a_sandbox_says_so()
     {
