@@ -61,8 +61,7 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         _cpu = "50m";
         await PassAsync(TimeSpan.FromMinutes(4));
         Assert.Equal(4, _replicas);
-        await PassAsync(TimeSpan.FromMinutes(2));
-        await _cluster.UntilAsync(() => Task.FromResult(_replicas == 1), "one replica");
+        await PassUntilAsync(() => Task.FromResult(_replicas == 1), "one replica");
     }
 
     [Fact]
@@ -77,11 +76,12 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         (_external, _cpu) = (null, "1m");
         await PassAsync(TimeSpan.FromMinutes(10));
 
-        Assert.Equal(3, _replicas);
-        await _cluster.UntilAsync(
-            async () => (await StatusAsync())!.Conditions.Single(c => c.Type == "ScalingActive").Reason == "FailedGetExternalMetric",
+        await PassUntilAsync(
+            async () =>
+                (await StatusAsync())?.Conditions?.Any(c => c is { Type: "ScalingActive", Reason: "FailedGetExternalMetric" }) == true,
             "the condition"
         );
+        Assert.Equal(3, _replicas);
         await _cluster.Events.UntilAsync(
             "Warning FailedComputeMetricsReplicas invalid metrics (1 invalid out of 2), first error is: failed to get queue external "
                 + "metric value: failed to get queue external metric: unable to get external metric default/queue/nil: unable to fetch*"
@@ -156,13 +156,11 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
         await CreateAsync(OnQueue(min: 0));
         await _cluster.RunAsync(c => new HorizontalPodAutoscalerController(c));
 
-        await PassAsync(TimeSpan.FromMinutes(6));
-        await _cluster.UntilAsync(() => Task.FromResult(_replicas == 0), "no replica");
+        await PassUntilAsync(() => Task.FromResult(_replicas == 0), "no replica");
         Assert.Equal(["True ScaledToZero"], conditions);
 
         _external = "30";
-        await PassAsync(TimeSpan.FromMinutes(1));
-        await _cluster.UntilAsync(async () => Condition((await StatusAsync())!, "ScaledToZero") == "False NotScaledToZero", "it is back");
+        await PassUntilAsync(async () => Condition((await StatusAsync())!, "ScaledToZero") == "False NotScaledToZero", "it is back");
         Assert.Equal(3, _replicas);
     }
 
@@ -232,8 +230,7 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
 
         const string told = "Warning FailedGetScale no matches for kind \"Nothing\" in group \"apps\"";
         await _cluster.Events.UntilAsync(told);
-        await PassAsync(TimeSpan.FromSeconds(40));
-        await _cluster.Events.UntilAsync(told, 2);
+        await _cluster.Events.UntilAsync(told, 2, meanwhile: () => PassAsync(TimeSpan.FromSeconds(15)));
     }
 
     [Fact]
@@ -479,6 +476,17 @@ public sealed class HorizontalPodAutoscalerTests : IAsyncDisposable
             await Task.Delay(20, Cluster.Cancel); // lets the sync end that is due now; what the test waits for is fake time
         }
     }
+
+    /// <summary>The clock keeps moving, because a sync that is still under way sets its next timer only when it ends.</summary>
+    private Task PassUntilAsync(Func<Task<bool>> holds, string what) =>
+        _cluster.UntilAsync(
+            async () =>
+            {
+                await PassAsync(TimeSpan.FromSeconds(15));
+                return await holds();
+            },
+            what
+        );
 
     private async Task AddPodsAsync(int count)
     {

@@ -1,7 +1,7 @@
 discovery lists a definition that was just created:
   - {post: $crds, from: definition}
-  # Differs on purpose: upstream answers 404 for a moment, where we wait.
-  - {get: /apis/$NS.example.com/v1, has: {resources: [{name: things}]}}
+  # The answer is 404 until the server's watch has brought the definition.
+  - {await: /apis/$NS.example.com/v1, has: {resources: [{name: things}]}}
 nothing is created under a terminating definition:
   - define: {}
   - {post: $things, body: {kind: Thing, metadata: {name: held, finalizers: [a.io/a]}}}
