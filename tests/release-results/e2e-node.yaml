@@ -1,8 +1,7 @@
-result: passed
-passed: 1
-failed: 0
+result: failed
+passed: 0
+failed: 1
 skipped: 0
-minutes: 14
-commit: "87c685c2"
-package: 0.12.0-gcac5a7bc
-build: native
+minutes: 44
+ran: 'tests --long Node_conformance'
+commit: "40e79686"
