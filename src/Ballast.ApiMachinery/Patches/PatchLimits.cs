@@ -43,6 +43,7 @@ internal sealed class PatchLimits
     /// <summary>Checks that the value placed at <paramref name="path"/> nests no deeper than a client could have sent.</summary>
     public void Place(JsonPointer path, JsonNode? value) => Walk(value, path.Depth);
 
+    /// <remarks>By index, because each <c>foreach</c> would allocate an enumerator, and a patch can move one value many times.</remarks>
     private void Walk(JsonNode? value, int depth)
     {
         CancellationScope.ThrowIfCanceled();
@@ -52,14 +53,14 @@ internal sealed class PatchLimits
         if (value is JsonObject map)
         {
             Change(map.Count);
-            foreach (var (_, child) in map)
-                Walk(child, depth + 1);
+            for (var i = 0; i < map.Count; i++)
+                Walk(map.GetAt(i).Value, depth + 1);
         }
         else if (value is JsonArray list)
         {
             Change(list.Count);
-            foreach (var child in list)
-                Walk(child, depth + 1);
+            for (var i = 0; i < list.Count; i++)
+                Walk(list[i], depth + 1);
         }
     }
 
