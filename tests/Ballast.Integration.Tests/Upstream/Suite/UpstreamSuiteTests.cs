@@ -14,6 +14,9 @@ public sealed class UpstreamSuiteTests(ITestOutputHelper output)
 
     private const string Storage = $"{Beyond} && sig-storage && {Harmless}";
 
+    /// <summary>The tests of volume metrics start the hostpath driver too.</summary>
+    private const string Csi = "CSI|Volume metrics";
+
     [Fact]
     public Task Conformance() => RunAsync("conformance", "Conformance");
 
@@ -27,10 +30,10 @@ public sealed class UpstreamSuiteTests(ITestOutputHelper output)
     public Task Network_policies() => RunAsync("network-policy", $"Feature: consistsOf NetworkPolicy && {Harmless}");
 
     [Fact]
-    public Task Storage_without_CSI() => RunAsync("storage", Storage, skip: "CSI");
+    public Task Storage_without_CSI() => RunAsync("storage", Storage, skip: Csi);
 
     [Fact]
-    public Task Storage_with_CSI() => RunAsync("csi", Storage, focus: "CSI");
+    public Task Storage_with_CSI() => RunAsync("csi", Storage, focus: Csi);
 
     private async Task RunAsync(string part, string labels, string focus = ".", string skip = "^$")
     {
