@@ -1,8 +1,7 @@
-result: passed
-passed: 1
-failed: 0
+result: failed
+passed: 0
+failed: 1
 skipped: 0
-minutes: 18
-commit: "87c685c2"
-package: 0.12.0-gcac5a7bc
-build: native
+minutes: 25
+ran: 'tests --long Storage_without_CSI'
+commit: "cb622508"
