@@ -2,6 +2,6 @@ result: failed
 passed: 0
 failed: 0
 skipped: 0
-minutes: 1
+minutes: 22
 ran: 'fuzz'
-commit: "72528f61"
+commit: "cb622508"
