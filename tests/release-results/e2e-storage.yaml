@@ -1,7 +1,7 @@
-result: failed
-passed: 0
-failed: 1
+result: passed
+passed: 1
+failed: 0
 skipped: 0
-minutes: 25
+minutes: 21
 ran: 'tests --long Storage_without_CSI'
-commit: "cb622508"
+commit: "4cc642f1"
