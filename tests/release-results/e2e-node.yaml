@@ -1,7 +1,7 @@
-result: failed
-passed: 0
-failed: 1
+result: passed
+passed: 1
+failed: 0
 skipped: 0
-minutes: 44
+minutes: 25
 ran: 'tests --long Node_conformance'
-commit: "40e79686"
+commit: "5738c99a"
