@@ -1,7 +1,7 @@
-result: failed
-passed: 0
+result: passed
+passed: 1
 failed: 0
 skipped: 0
-minutes: 22
+minutes: 16
 ran: 'fuzz'
-commit: "cb622508"
+commit: "84bbcbfb"
