@@ -1,7 +1,7 @@
-result: failed
-passed: 9833
-failed: 2
+result: passed
+passed: 9848
+failed: 0
 skipped: 0
-minutes: 22
+minutes: 21
 ran: 'checkout --quick --delays'
-commit: "40e79686"
+commit: "8810cb19"
