@@ -1,6 +1,7 @@
-result: passed
-passed: 60
-failed: 0
+result: failed
+passed: 62
+failed: 2
 skipped: 0
-minutes: 3
-commit: "a1f5534e"
+minutes: 9
+ran: 'checkout --long SideBySideTests UpstreamScenarioTests TwinTests ApiTwinTests'
+commit: "7516a11f"
