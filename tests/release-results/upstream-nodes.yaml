@@ -1,8 +1,7 @@
-result: passed
-passed: 3
-failed: 0
+result: failed
+passed: 2
+failed: 1
 skipped: 0
-minutes: 7
-commit: "1793014c"
-package: 0.12.0-g943727ce
-build: native
+minutes: 9
+ran: 'tests --long TwinNodeTests KubeadmJoinTests'
+commit: "e74f2612"
