@@ -27,6 +27,8 @@ internal static class TwinFindings
         {spec: {dnsConfig: {searches: [$4096]}}} => 422 must not have more than 2048 characters
         {spec: {dnsConfig: {searches: [a_.b]}}} => 422 an underscore may not end a label
         {spec: {dnsConfig: {searches: [_sip._tcp.b], nameservers: ['FE80::1']}}} => 201 should be in RFC 5952 canonical format
+        {spec: {containers: [{name: a, image: a, resources: {requests: {cpu: 1, memory: 1}}}]}} -> resize {spec: {containers: [{name: a, image: a, resources: {requests: {cpu: 1}}}]}} => 422 resource requests cannot be removed
+        {spec: {containers: [{name: a, image: a, resources: {limits: {cpu: 1}}}]}} -> resize {spec: {containers: [{name: a, image: a, resources: {requests: {cpu: 1}}}]}} => 422 resource limits cannot be removed
         {spec: {os: {name: windows}}} -> resize {} => 422 windows pods cannot be resized
         {spec: {containers: [{name: a, image: a, ports: [{containerPort: 1, hostIP: 192.0.2.1}]}]}} => 201 hostIP set without hostPort
         {spec: {volumes: [{name: v, projected: {sources: [{}]}}]}} => 201 has no sources provided
@@ -78,6 +80,7 @@ internal static class TwinFindings
         # nodes spec: {}
         {spec: {podCIDRs: [10.0.0.0/24, 10.0.1.0/24]}} => 422 no more than one CIDR for each IP family
         {spec: {podCIDR: 10.0.0.0/24, podCIDRs: [10.0.1.0/24]}} => {spec: {podCIDRs: [10.0.0.0/24]}}
+        {status: {addresses: [{type: InternalIP, address: 192.0.2.1}, {type: InternalIP, address: 192.0.2.1}]}} => 422 addresses[1]: Duplicate value
         {} -> patch {spec: {externalID: a}} => 422 externalID: Forbidden
 
         # namespaces spec: {}
