@@ -63,6 +63,12 @@ internal static class AcceptedDifferences
         ),
         ("`runtimeClassName` cannot be a name", "^Pod create: here 403 .*RuntimeClass.*upstream 500"),
         ("get their defaults after admission", $"^Pod create: {OnlyUpstreamRefuses}spec.resources: Forbidden: HugePages require"),
+        (
+            "An access review may have metadata and malformed selectors",
+            $@"^\w*SubjectAccessReview create: {OnlyUpstreamRefuses}(metadata|spec\.resourceAttributes\.\w+Selector)"
+        ),
+        ("gets no defaults from a LimitRange", "^Pod update resize: here 422 .*cannot be removed; upstream 200"),
+        ("a new Node with a duplicate address", @"^Node create: here 422 status\.addresses.*Duplicate value.*upstream 201"),
         ("an allocation's binding conditions", $"^ResourceClaim update status: {OnlyUpstreamRefuses}.*binding(Failure)?Conditions"),
     ];
 
