@@ -14,6 +14,7 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(14);
 
     private readonly List<string> _facts = [];
+    private List<JsonNode> _events = []; // All that the pod had in the end.
 
     private string PodPath => twin.Path($"pods/{name}");
 
@@ -35,8 +36,7 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
             // The last line tells which run it is.
             _facts.Add($"at rest: previous log of {container}: {(await LogAsync(container, "&previous=true")).LastOrDefault()}");
         }
-        List<JsonNode> events = [.. await EventsAsync()];
-        NoteEvents("at rest", events.Where(item => !IsPastBackOff(item, pod)));
+        NoteEvents("at rest", (await EventsAsync()).Where(item => !IsPastBackOff(item, pod)));
         var before = File.ReadAllLines(Journal);
         // A postStart hook runs beside its container's first steps.
         foreach (var container in before.GroupBy(line => line.Split(' ')[0]))
@@ -45,14 +45,23 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
             );
 
         Flatten("deleted: status", (await DeleteAsync())["status"]);
-        NoteEvents(
-            "deleted",
-            Unfiltered(await EventsAsync(), atRest: events).Where(item => $"{item["reason"]}" is not ("Unhealthy" or "BackOff" or "Pulled"))
-        );
+        _events = [.. await EventsAsync()];
+        NoteEvents("deleted", _events.Where(item => $"{item["reason"]}" is not ("Unhealthy" or "BackOff" or "Pulled")));
         NoteSignals(File.ReadAllLines(Journal)[before.Length..], pod);
         await cluster.PatchAsync(PodPath, """{"metadata":{"finalizers":null}}""");
         return _facts.Select(fact => Anonymous(fact, pod));
     }
+
+    /// <summary>Whether a line is about an event of the deletion that this twin's spam filter may have dropped.</summary>
+    /// <remarks>
+    /// Each failed probe, and each try to start a container, takes from the burst of an event type. One twin may have used that up by the
+    /// deletion while the other has not.
+    /// </remarks>
+    public bool MayHaveDropped(string line) =>
+        _events
+            .GroupBy(item => $"{item["type"]}")
+            .Where(type => type.Sum(item => (int?)item["count"] ?? 1) >= Burst)
+            .Any(type => line.Contains($"deleted: event {type.Key} ", StringComparison.Ordinal));
 
     private static IEnumerable<JsonNode> Statuses(JsonNode pod) =>
         from list in new[] { pod["status"]!["initContainerStatuses"], pod["status"]!["containerStatuses"] }
@@ -138,17 +147,6 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
 
     private async Task<IEnumerable<JsonNode>> EventsAsync() =>
         (await cluster.GetAsync(twin.Path($"events?fieldSelector=involvedObject.name={name}")))["items"]!.AsArray().OfType<JsonNode>();
-
-    /// <summary>
-    /// Once a type has used up the spam filter's burst, chance decides which of two simultaneous events is dropped. A failing probe can
-    /// use it up on one twin just before the deletion, and on the other just after.
-    /// </summary>
-    private static IEnumerable<JsonNode> Unfiltered(IEnumerable<JsonNode> events, List<JsonNode> atRest) =>
-        events
-            .GroupBy(item => $"{item["type"]}")
-            .Where(type => type.Key != "Warning" || atRest.All(item => $"{item["reason"]}" != "Unhealthy"))
-            .Where(type => type.Sum(item => (int?)item["count"] ?? 1) < Burst)
-            .SelectMany(type => type);
 
     private void NoteEvents(string when, IEnumerable<JsonNode> events)
     {

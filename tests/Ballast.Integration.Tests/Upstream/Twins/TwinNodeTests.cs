@@ -7,7 +7,7 @@ namespace Ballast.Integration.Tests.Upstream.Twins;
 
 /// <summary>Our kubelet and kube-proxy beside upstream's, with the same generated pods and Services. What differs must be listed.</summary>
 [Trait("Category", "Long")]
-public sealed class TwinNodeTests
+public sealed class TwinNodeTests(ITestOutputHelper output)
 {
     private const int Pods = 60;
     private const int Services = 30;
@@ -36,7 +36,7 @@ public sealed class TwinNodeTests
         Assert.True(differing.Count == 0, string.Join("\n\n", differing));
     }
 
-    private static async Task<IEnumerable<string>> ComparePodsAsync(TwinNodes twins, Random random)
+    private async Task<IEnumerable<string>> ComparePodsAsync(TwinNodes twins, Random random)
     {
         foreach (var (resource, yaml) in PodGenerator.Objects)
             await Task.WhenAll(new[] { twins.Ours, twins.Theirs }.Select(twin => twins.Cluster.CreateAsync(twin.Path(resource), yaml)));
@@ -45,7 +45,12 @@ public sealed class TwinNodeTests
         ConcurrentQueue<string> differing = [];
         await Parallel.ForEachAsync(pods, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (pod, _) =>
         {
-            var differences = await twins.CompareAsync(twin => new PodLife(twins.Cluster, twin, pod.Name).ObserveAsync(pod.Spec));
+            var lives = new[] { twins.Ours, twins.Theirs }.ToDictionary(twin => twin, twin => new PodLife(twins.Cluster, twin, pod.Name));
+            var all = await twins.CompareAsync(twin => lives[twin].ObserveAsync(pod.Spec));
+            string[] filtered = [.. all.Where(line => lives.Values.Any(life => life.MayHaveDropped(line)))];
+            if (filtered.Length > 0)
+                output.WriteLine(Report($"{pod.Name}: the spam filter explains", filtered));
+            string[] differences = [.. all.Except(filtered)];
             if (differences.Length > 0)
                 differing.Enqueue(Report($"{pod.Name}: {pod.Spec}", differences));
         });
