@@ -91,8 +91,9 @@ internal sealed record Outcome(string Interim, string? Reason, string? Message)
     }
 
     /// <summary>Without a number of completions the first success ends the work, when the others have ended too.</summary>
+    /// <remarks>A suspension ends the others. Such a Job completes at once, instead of being marked as suspended first.</remarks>
     private static Outcome? Completed(Tally tally) =>
-        tally.Active.Count == 0 && tally.Succeeded >= (tally.Job.Spec.Completions ?? 1)
+        (tally.Active.Count == 0 || tally.Job.IsSuspended) && tally.Succeeded >= (tally.Job.Spec.Completions ?? 1)
             ? new(SuccessCriteriaMet, "CompletionsReached", "Reached expected number of succeeded pods")
             : null;
 }

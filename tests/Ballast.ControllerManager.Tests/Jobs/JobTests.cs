@@ -69,6 +69,21 @@ public sealed class JobTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Suspended_after_its_first_success_it_completes_and_keeps_its_start_time()
+    {
+        await StartAsync(Make.Job("sum", completions: null, parallelism: 3));
+        await StatusAsync(s => s is { Active: 3, Ready: 3 });
+        await EndAsync((await PodsAsync())[0], "Succeeded");
+        var running = await StatusAsync(s => s is { Active: 2, Succeeded: 1 });
+
+        await PatchAsync(new { spec = new { suspend = true } });
+
+        var complete = await StatusAsync(s => s.CompletionTime is not null);
+        Assert.Equal(["SuccessCriteriaMet CompletionsReached", "Complete CompletionsReached"], Conditions(complete));
+        Assert.Equal((running.StartTime, 1, null), (complete.StartTime, complete.Succeeded, complete.Failed));
+    }
+
+    [Fact]
     public async Task Pods_that_fail_are_replaced_later_and_later_until_the_limit()
     {
         await StartAsync(Make.Job("sum", backoffLimit: 2));
