@@ -1,7 +1,7 @@
 result: failed
-passed: 62
-failed: 2
+passed: 63
+failed: 1
 skipped: 0
-minutes: 9
+minutes: 30
 ran: 'checkout --long SideBySideTests UpstreamScenarioTests TwinTests ApiTwinTests'
-commit: "7516a11f"
+commit: "8eef857c"
