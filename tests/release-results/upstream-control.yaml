@@ -1,7 +1,7 @@
-result: failed
-passed: 63
-failed: 1
+result: passed
+passed: 64
+failed: 0
 skipped: 0
-minutes: 30
+minutes: 28
 ran: 'checkout --long SideBySideTests UpstreamScenarioTests TwinTests ApiTwinTests'
-commit: "8eef857c"
+commit: "06d53363"
