@@ -2,6 +2,6 @@ result: failed
 passed: 2
 failed: 1
 skipped: 0
-minutes: 9
+minutes: 45
 ran: 'tests --long TwinNodeTests KubeadmJoinTests'
-commit: "e74f2612"
+commit: "06d53363"
