@@ -85,8 +85,29 @@ public sealed class TestApiServer : IAsyncDisposable
         var server = new Ballast.ApiServer.Server.ApiServer(options, new ComponentContext(logs, time ?? TimeProvider.System));
         await server.StartAsync(CancellationToken.None);
         var started = new TestApiServer(pki, logs, server, new Uri($"https://127.0.0.1:{port}"));
-        await Eventually.TrueAsync(async () => (await started.Admin.GetAsync("/readyz")).IsSuccessStatusCode, "/readyz", Timeout);
+        await started.UntilReadyAsync();
         return started;
+    }
+
+    /// <summary>On a machine that stalls, the server can give up the first TLS handshake. That only means "not yet".</summary>
+    private Task UntilReadyAsync()
+    {
+        var failure = "";
+        return Eventually.TrueAsync(IsReadyAsync, () => $"/readyz ({failure})", Timeout);
+
+        async Task<bool> IsReadyAsync()
+        {
+            try
+            {
+                await Admin.GetStringAsync("/readyz");
+                return true;
+            }
+            catch (HttpRequestException e)
+            {
+                failure = e.Message;
+                return false;
+            }
+        }
     }
 
     /// <summary>A client with a certificate for this user; with no user, one without a certificate.</summary>
