@@ -2,6 +2,6 @@ result: failed
 passed: 2
 failed: 1
 skipped: 0
-minutes: 45
+minutes: 17
 ran: 'tests --long TwinNodeTests KubeadmJoinTests'
-commit: "06d53363"
+commit: "e534e2c6"
