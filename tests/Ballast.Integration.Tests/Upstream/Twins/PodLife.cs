@@ -10,7 +10,7 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
     private const int LongestFromLog = 2048;
     private const int Burst = 25;
 
-    /// <summary>Between the restart backoffs of 8 and 16 s.</summary>
+    /// <summary>Longer than a pod pauses on its way, and short enough to look at it and delete it within a backoff of 32 s.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(14);
 
     private readonly List<string> _facts = [];
@@ -74,6 +74,10 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
             ? Statuses(pod).All(status => (string?)status["state"]!["waiting"]?["reason"] is "ContainerCreating" or "PodInitializing")
             : pod["status"]!["startTime"] is null;
 
+    /// <summary>Only a crash loop restarts a container more than twice. The backoff of 32 s follows its sixth restart.</summary>
+    /// <remarks>The backoff of 16 s is longer than a rest too, but can end while the pod is being looked at.</remarks>
+    private static bool IsInShortBackoff(JsonNode pod) => Statuses(pod).Any(status => (int)status["restartCount"]! is > 2 and < 6);
+
     /// <summary>Upstream tells of a backoff only if one of its syncs falls into it, and the first ones last 1 and 2 s.</summary>
     private static bool IsPastBackOff(JsonNode item, JsonNode pod) =>
         $"{item["reason"]}" == "BackOff"
@@ -98,7 +102,7 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
             // Not the whole status: upstream shows a backoff only at its next sync, seconds after the container's end.
             var runs = Statuses(pod).Select(status => $"{status["restartCount"]} {status["started"]} {status["ready"]}");
             var now = $"{pod["status"]!["phase"]} {string.Join(' ', runs)} {new FileInfo(Journal).Length}";
-            if (now != last || IsStarting(pod))
+            if (now != last || IsStarting(pod) || IsInShortBackoff(pod))
                 (unchanged, last) = (Stopwatch.StartNew(), now);
             if (unchanged.Elapsed > Rest)
                 return pod;
