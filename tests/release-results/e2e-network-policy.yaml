@@ -2,7 +2,6 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 11
-commit: "398c979a"
-package: 0.12.0-gcac5a7bc
-build: native
+minutes: 19
+ran: 'tests --long Network_policies'
+commit: "e40190ba"
