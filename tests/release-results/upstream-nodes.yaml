@@ -1,7 +1,7 @@
-result: failed
-passed: 2
-failed: 1
+result: passed
+passed: 3
+failed: 0
 skipped: 0
-minutes: 17
+minutes: 13
 ran: 'tests --long TwinNodeTests KubeadmJoinTests'
-commit: "e534e2c6"
+commit: "6845f7d5"
