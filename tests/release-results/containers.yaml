@@ -2,9 +2,6 @@ result: passed
 passed: 35
 failed: 0
 skipped: 0
-minutes: 6
+minutes: 10
 ran: 'tests --long ContainerConformanceTests ResourceTests ServiceTests StreamTests TenantTests VolumeTests'
-commit: "345234f9"
-package: 0.13.0-ge1694f7e
-build: native
-sha256: 9209d439f6b9976a1a6c2a9385a25e7923a33e6f3b2e09d3fe331ab2759a472c
+commit: "830ba1ad"
