@@ -34,6 +34,9 @@ internal sealed record MountedVolume(string Path, bool ReadOnly = false)
 
     /// <summary>The name of its claim, and the kind of volume that is bound to it; null if it has no claim.</summary>
     public (string Name, string Kind)? Claim { get; init; }
+
+    /// <summary>Null unless it is a CSI volume.</summary>
+    public string? CsiDriver { get; init; }
 }
 
 /// <summary>The volumes of one pod: sets them up, keeps them up to date, and says where containers see them.</summary>
@@ -75,7 +78,8 @@ internal sealed class PodVolumes(PodEnvironment environment, IRuntime runtime)
             { Projected: not null } => "projected",
             { Image: not null } => PodFolders.Image,
             { Nfs: not null } => NfsVolumes.Kind,
-            { Csi: not null } => PodFolders.Csi,
+            { Csi: { } inline } => $"{PodFolders.Csi}:{inline.Driver}",
+            _ when mounted?.CsiDriver is { } driver => $"{PodFolders.Csi}:{driver}",
             _ => mounted?.Claim?.Kind ?? "unknown",
         };
 

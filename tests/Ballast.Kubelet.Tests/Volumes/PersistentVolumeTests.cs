@@ -225,6 +225,32 @@ public sealed class PersistentVolumeTests : KubeletWithVolumes
         );
     }
 
+    [Theory]
+    [InlineData(Claim)]
+    [InlineData("csi: {driver: disks}")]
+    public async Task The_metrics_of_a_CSI_volume_name_its_driver(string volume)
+    {
+        await StopAsync();
+        var port = TestPort.Reserve();
+        using var client = new KubeletClient(Folder["ca.crt"]);
+        Run(Runtime, o => o with { Port = port, ClientCAFile = Folder["ca.crt"] });
+        await CreateAsync<V1CSIDriver>(
+            "{metadata: {name: disks}, spec: {attachRequired: false, volumeLifecycleModes: [Persistent, Ephemeral]}}"
+        );
+        await BindAsync("csi: {driver: disks, volumeHandle: disk-1}");
+        await PodAsync("a", volume);
+        await Until("default", "a", IsReady, "the pod");
+
+        var metrics = (await client.GetAsync(port, "/metrics")).Split('\n');
+
+        const string Plugin = "\"kubernetes.io/csi:disks\"";
+        Assert.Contains($$"""volume_manager_total_volumes{plugin_name={{Plugin}},state="desired_state_of_world"} 1""", metrics);
+        Assert.Contains($$"""volume_manager_total_volumes{plugin_name={{Plugin}},state="actual_state_of_world"} 1""", metrics);
+        Assert.Contains(metrics, line =>
+            line.StartsWith($"storage_operation_duration_seconds_count{{volume_plugin={Plugin}", StringComparison.Ordinal)
+        );
+    }
+
     [Fact]
     public async Task An_nfs_volume_is_mounted_with_its_options_and_its_files_outlast_the_pod()
     {

@@ -81,6 +81,7 @@ internal sealed class CsiVolumes(
             records.Add(folder, record with { Size = volume.Size });
         return new(TargetIn(folder), volume.ReadOnly)
         {
+            CsiDriver = driver.Name,
             IsDevice = volume.IsBlock,
             Relabel = MountTable.HasLabels(TargetIn(folder)),
             Measure = driver.Capabilities.Contains(Wire.Capability.GetVolumeStats) ? () => MeasureAsync(record, folder) : null,
