@@ -2,7 +2,6 @@ result: passed
 passed: 3
 failed: 0
 skipped: 0
-minutes: 6
-commit: "4167ad4d"
-package: 0.12.0-g4167ad4d
-build: native
+minutes: 8
+ran: 'tests --long CsiHostPathTests FlannelTests RealAddOnTests'
+commit: "52512768"
