@@ -37,8 +37,19 @@ internal sealed class AttachmentMetrics(ControllerContext context)
         }
     }
 
-    public void Deleted(V1VolumeAttachment attachment) =>
-        End(attachment, attachment.DeletionTimestamp() is null ? "fail-unknown" : "success");
+    public void Deleted(V1VolumeAttachment attachment)
+    {
+        if (attachment.DeletionTimestamp() is not null)
+            End(attachment, "success");
+        else if (attachment.Status?.Attached != true)
+            End(attachment, "fail-unknown");
+        else
+        {
+            // A driver that has nothing to attach puts no finalizer on the attachment, which is then gone at once.
+            _askedAt.TryRemove(attachment.Uid(), out _);
+            Observe(attachment, "volume_detach", "success", TimeSpan.Zero);
+        }
+    }
 
     private static V1VolumeError? ErrorOf(V1VolumeAttachment attachment) =>
         attachment.Status?.DetachError ?? attachment.Status?.AttachError;
@@ -48,8 +59,9 @@ internal sealed class AttachmentMetrics(ControllerContext context)
         if (!_askedAt.TryRemove(attachment.Uid(), out var asked))
             return;
         var operation = attachment.DeletionTimestamp() is null ? "volume_attach" : "volume_detach";
-        _seconds
-            .WithLabels($"kubernetes.io/csi:{attachment.Spec.Attacher}", operation, status, "false")
-            .Observe(context.Time.GetElapsedTime(asked).TotalSeconds);
+        Observe(attachment, operation, status, context.Time.GetElapsedTime(asked));
     }
+
+    private void Observe(V1VolumeAttachment attachment, string operation, string status, TimeSpan took) =>
+        _seconds.WithLabels($"kubernetes.io/csi:{attachment.Spec.Attacher}", operation, status, "false").Observe(took.TotalSeconds);
 }

@@ -77,6 +77,8 @@ A volume follows its pod from a node that is out of service:
   reports:
   - attach_detach_controller_attachdetach_controller_forced_detaches{reason="out-of-service"} 1
   - storage_operation_duration_seconds_count{volume_plugin="kubernetes.io/csi:d",operation_name="volume_attach",status="success",migrated="false"} 1
+  # This attachment has no finalizer, as with a driver that has nothing to attach.
+  - storage_operation_duration_seconds_count{volume_plugin="kubernetes.io/csi:d",operation_name="volume_detach",status="success",migrated="false"} 1
   - storage_count_attachable_volumes_in_use{node="b",volume_plugin="kubernetes.io/csi:d"} 1
 
 Without forced detaches a lost node keeps its volume:
