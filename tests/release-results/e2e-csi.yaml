@@ -1,8 +1,7 @@
-result: passed
-passed: 1
-failed: 0
+result: failed
+passed: 0
+failed: 1
 skipped: 0
-minutes: 27
-commit: "36e94071"
-package: 0.12.0-gb246e0e4
-build: native
+minutes: 43
+ran: 'tests --long Storage_with_CSI'
+commit: "4325a9df"
