@@ -1,7 +1,7 @@
-result: failed
-passed: 0
-failed: 1
+result: passed
+passed: 1
+failed: 0
 skipped: 0
-minutes: 43
+minutes: 39
 ran: 'tests --long Storage_with_CSI'
-commit: "4325a9df"
+commit: "d8ce6038"
