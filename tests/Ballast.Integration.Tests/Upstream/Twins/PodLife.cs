@@ -74,8 +74,11 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
             ? Statuses(pod).All(status => (string?)status["state"]!["waiting"]?["reason"] is "ContainerCreating" or "PodInitializing")
             : pod["status"]!["startTime"] is null;
 
-    /// <summary>Only a crash loop restarts a container more than twice. The backoff of 32 s follows its sixth restart.</summary>
-    /// <remarks>The backoff of 16 s is longer than a rest too, but can end while the pod is being looked at.</remarks>
+    /// <summary>Whether a container is in a crash loop that has not reached the backoff of 32 s, which follows its sixth restart.</summary>
+    /// <remarks>
+    /// The backoff of 16 s would pass for a rest, but can end while the pod is being looked at.
+    /// A generated container that recovers does so within two restarts.
+    /// </remarks>
     private static bool IsInShortBackoff(JsonNode pod) => Statuses(pod).Any(status => (int)status["restartCount"]! is > 2 and < 6);
 
     /// <summary>Upstream tells of a backoff only if one of its syncs falls into it, and the first ones last 1 and 2 s.</summary>
