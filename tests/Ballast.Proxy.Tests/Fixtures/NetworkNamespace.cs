@@ -18,6 +18,17 @@ internal sealed partial class NetworkNamespace(string name) : IDisposable
     private readonly List<Socket> _servers = [];
     private readonly SafeFileHandle _handle = OnOwnThread(() => Unshare(CLONE_NEWNET), () => File.OpenHandle("/proc/thread-self/ns/net"));
 
+    /// <summary>Makes .NET start its threads for sockets and timers now, outside all namespaces.</summary>
+    /// <remarks>
+    /// It starts each at its first use, and a new thread is in the namespace of its parent. Those two also start workers of the thread
+    /// pool, so any test could end up in the namespace of another.
+    /// </remarks>
+    static NetworkNamespace()
+    {
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        using var timer = new Timer(_ => { }, state: null, TimeSpan.FromMinutes(1), Timeout.InfiniteTimeSpan);
+    }
+
     public string Name => name;
 
     public string Path => $"/proc/{Environment.ProcessId}/fd/{_handle.DangerousGetHandle()}";
@@ -156,6 +167,7 @@ internal sealed partial class NetworkNamespace(string name) : IDisposable
             await serve().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
     }
 
+    /// <summary>The work must give nothing to the thread pool, because a worker that started for it would stay in the namespace.</summary>
     public T Inside<T>(Func<T> work) => OnOwnThread(() => SetNamespace(_handle, CLONE_NEWNET), work);
 
     /// <summary>The namespace is a property of a thread. This one ends afterwards.</summary>
