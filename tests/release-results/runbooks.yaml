@@ -2,9 +2,9 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 13
+minutes: 21
 ran: 'tests --long RunbookTests'
-commit: "671dcd19"
-package: 0.13.0-g3da17728
+commit: "d1e1ecb7"
+package: 0.13.0-ga67c0044
 build: native
-sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
+sha256: 1d58fda46b4e3310a9af2d340442814563547790d7bf35917527fd17468fb8e2
