@@ -2,9 +2,9 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 9
+minutes: 8
 ran: 'tests --long VolumeRestoreTests'
-commit: "9cc4606a"
-package: 0.13.0-g9fb949d2
+commit: "d1e1ecb7"
+package: 0.13.0-ga67c0044
 build: native
-sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
+sha256: 1d58fda46b4e3310a9af2d340442814563547790d7bf35917527fd17468fb8e2
