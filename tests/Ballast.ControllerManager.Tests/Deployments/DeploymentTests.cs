@@ -102,14 +102,15 @@ public sealed class DeploymentTests : IAsyncDisposable
         RefuseToScaleReplicaSetsTo(5);
         await SetImageAsync("web", "broken");
         await _cluster.UntilAsync(
-            async () =>
-                (await _cluster.ListAsync<V1ReplicaSet>()).Any(s => s.Status is { Replicas: 8, AvailableReplicas: 8 })
-                && (await SizesAsync()).SequenceEqual([3, 8]),
+            async () => (await _cluster.ListAsync<V1ReplicaSet>()).Any(HasSettledAtEight) && (await SizesAsync()).SequenceEqual([3, 8]),
             "three broken and eight old"
         );
         var release = _cluster.Server.HoldWatches("replicasets");
-        _cluster.Server.Intercept = null;
-        await _cluster.UntilAsync(async () => (await SizesAsync()).SequenceEqual([5, 8]), "five broken and eight old");
+        // The test makes the refused write. The controller's retry may be a minute away, and conflicts if the set's status has changed.
+        var broken = Assert.Single(await _cluster.ListAsync<V1ReplicaSet>(), s => s.Spec.Replicas == 3);
+        await _cluster
+            .Client.Resources<V1ReplicaSet>()
+            .MergePatchAsync("default", broken.Name(), new { spec = new { replicas = 5 } }, Cluster.Cancel);
 
         await PatchAsync("web", new { spec = new { replicas = 30 } });
         await _cluster.UntilAsync(async () => (await SizesAsync()).Max() > 8, "the old ones to grow");
@@ -117,6 +118,9 @@ public sealed class DeploymentTests : IAsyncDisposable
 
         await _cluster.UntilAsync(async () => (await SizesAsync()).Sum() == 33, "both to grow");
         Assert.Equal([13, 20], await SizesAsync());
+
+        static bool HasSettledAtEight(V1ReplicaSet set) =>
+            set.Status is { Replicas: 8, AvailableReplicas: 8, TerminatingReplicas: null or 0 };
     }
 
     [Fact]
