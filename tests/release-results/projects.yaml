@@ -1,6 +1,7 @@
-result: passed
-passed: 8885
-failed: 0
+result: failed
+passed: 9854
+failed: 1
 skipped: 0
-minutes: 24
-commit: "b246e0e4"
+minutes: 51
+ran: 'checkout --quick'
+commit: "5ea26ef1"
