@@ -2,9 +2,9 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 12
+minutes: 18
 ran: 'tests --long SELinuxTests'
-commit: "9c0c5a6d"
-package: 0.13.0-g3da17728
+commit: "5ea26ef1"
+package: 0.13.0-g5ea26ef1
 build: native
-sha256: d96b38d1ccf2080159a2524150c34a0605fecc1b186c093127accbdc45b539a8
+sha256: d4a4feb66fbcf62191392791124a4bfd5a663a054f6dc6ab2de2a17f5c435a6c
