@@ -1,7 +1,7 @@
 result: passed
-passed: 155
+passed: 157
 failed: 0
 skipped: 0
-minutes: 35
+minutes: 31
 ran: 'checkout --long HiddenOutageTests UnresponsiveMemberTests ListFloodTests WatchEquivalenceTests LinearizabilityTests PowerCutTests EvictionTests PersistentVolumeTests BrowserTests NoisyNeighbourTests ServiceScaleTests FuzzTests FailoverTests VolumeBackupSpeedTests LongTestsTests'
-commit: "ca24a169"
+commit: "5ea26ef1"
