@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Net.WebSockets;
 using System.Text.Json.Nodes;
-using Ballast.Admin.Hosts;
 using Ballast.ApiServer.Tests.Clients;
+using Ballast.Drills.Targets;
 using Ballast.Integration.Tests.Clusters;
 using Ballast.Testing;
 using k8s;
@@ -123,7 +123,7 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
         using var client = NewClient();
         var sockets = new ClientWebSocket[Streams];
         var attach = $"wss://{client.BaseUri.Authority}/api/v1/namespaces/{Namespace}/pods/web/attach";
-        var before = Usage();
+        var before = await OwnProcessesAsync();
 
         await Parallel.ForAsync(
             0,
@@ -137,10 +137,12 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
             }
         );
         await Task.Delay(TimeSpan.FromSeconds(5), Cancel);
-        var open = Usage();
+        var open = await OwnProcessesAsync();
+        var seconds = ProcessorSeconds(open);
         await Task.Delay(TimeSpan.FromSeconds(10), Cancel);
 
-        var (kibibytes, cores) = ((open.Bytes - before.Bytes) / Streams / 1024, (Usage().Seconds - open.Seconds) / 10);
+        var cores = (ProcessorSeconds(open) - seconds) / 10;
+        var kibibytes = GrowthInBytes(before, open) / Streams / 1024;
         TestContext.Current.TestOutputHelper?.WriteLine($"{kibibytes} KiB a stream; the whole cluster uses {cores:0.00} cores");
         await sockets[0].SendAsync("\0still there\n"u8.ToArray(), WebSocketMessageType.Binary, endOfMessage: true, Cancel);
         foreach (var socket in sockets)
@@ -155,21 +157,6 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
         Array.ForEach(sockets, socket => socket.Dispose());
         Assert.InRange(kibibytes, 1, 600);
         Assert.InRange(cores, 0, 0.5);
-
-        // Of all processes but etcd and containerd.
-        (long Bytes, double Seconds) Usage()
-        {
-            var own = Directory
-                .GetDirectories(Cluster.HostsFolder)
-                .SelectMany(host => new HostProcesses(new(host)).List())
-                .Select(p => p.Id)
-                .ToHashSet();
-            var processes = Process
-                .GetProcesses()
-                .Where(p => own.Contains(p.Id) && Path.GetFileName(p.MainModule?.FileName) == "ballast")
-                .ToList();
-            return (processes.Sum(p => p.WorkingSet64), processes.Sum(p => p.TotalProcessorTime.TotalSeconds));
-        }
     }
 
     [Fact]
@@ -220,6 +207,39 @@ public sealed class StreamTests(ContainerCluster fixture, ClientPrograms program
         );
         await TestCluster.EventuallyAsync(async () => await KubectlAsync("logs", "app", "--tail=1") == "later\n", Timeout, "its last line");
     }
+
+    private async Task<List<ProcessUsage>> OwnProcessesAsync()
+    {
+        var processes = new List<ProcessUsage>();
+        foreach (var host in Directory.GetDirectories(Cluster.HostsFolder))
+        {
+            var usage = await HostUsage.ReadAsync(new(host), Cancel);
+            processes.AddRange(usage.Processes.Where(process => RunsBallast(process.Id)));
+        }
+        return processes;
+
+        static bool RunsBallast(int id) => Path.GetFileName(new FileInfo($"/proc/{id}/exe").LinkTarget) == "ballast";
+    }
+
+    /// <summary>What one process gives back, such as the garbage of its start, does not make up for what another takes.</summary>
+    private static long GrowthInBytes(List<ProcessUsage> before, List<ProcessUsage> after)
+    {
+        long growth = 0;
+        foreach (var process in after)
+        {
+            var earlier = before.Find(known => known.Id == process.Id)?.MemoryBytes ?? 0;
+            TestContext.Current.TestOutputHelper?.WriteLine($"{process.Component}: {earlier >> 20} to {process.MemoryBytes >> 20} MiB");
+            growth += Math.Max(0, process.MemoryBytes - earlier);
+        }
+        return growth;
+    }
+
+    private static double ProcessorSeconds(List<ProcessUsage> processes) =>
+        processes.Sum(usage =>
+        {
+            using var process = Process.GetProcessById(usage.Id);
+            return process.TotalProcessorTime.TotalSeconds;
+        });
 
     private async Task AssertUsageAsync()
     {
