@@ -2,6 +2,6 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 17
+minutes: 21
 ran: 'checkout --long TenantChurnTests'
-commit: "3b44e29d"
+commit: "5ea26ef1"
