@@ -4,7 +4,7 @@ failed: 0
 skipped: 0
 minutes: 11
 ran: 'tests --long An_earlier_release_upgrades_and_is_restored A_release_with_WireGuard_still_encrypts_after_its_start_and_its_upgrade'
-commit: "bc741132"
-package: 0.13.0-g9fb949d2
+commit: "5ea26ef1"
+package: 0.13.0-g5ea26ef1
 build: native
-sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
+sha256: d4a4feb66fbcf62191392791124a4bfd5a663a054f6dc6ab2de2a17f5c435a6c
