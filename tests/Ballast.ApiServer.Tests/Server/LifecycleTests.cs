@@ -14,12 +14,11 @@ public sealed class LifecycleTests(ApiServerFixture fixture)
     [Fact]
     public async Task A_shutdown_fails_readiness_first_and_ends_watches_cleanly()
     {
-        await using var server = await TestApiServer.StartAsync(fixture.Etcd, o =>
-            o with
-            {
-                ShutdownDelayDuration = TimeSpan.FromSeconds(2),
-                AdvertiseAddress = IPAddress.Parse("127.0.0.9"),
-            }
+        var delay = new HeldDelay();
+        await using var server = await TestApiServer.StartAsync(
+            fixture.Etcd,
+            o => o with { ShutdownDelayDuration = HeldDelay.Length, AdvertiseAddress = IPAddress.Parse("127.0.0.9") },
+            delay
         );
         await Eventually.TrueAsync(async () => (await AddressesAsync()).Contains("127.0.0.9"), "its address in the kubernetes Service");
         using var watch = await server.Admin.GetAsync(
@@ -43,6 +42,7 @@ public sealed class LifecycleTests(ApiServerFixture fixture)
             "its address is out of the kubernetes Service"
         );
         Assert.False(end.IsCompleted, "watches go on during the delay");
+        delay.End();
         await stopping;
         // To its end, not cut off: a client sees a watch that is over, and no error.
         await end;

@@ -2,7 +2,6 @@ using Ballast.ApiServer.Server;
 using Ballast.ComponentBase.Health;
 using Ballast.Testing;
 using Ballast.Testing.ApiServer;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Ballast.ApiServer.Tests.Server;
 
@@ -78,19 +77,5 @@ public sealed class ReadyzHeartbeatsTests(ApiServerFixture fixture)
         using var client = fixture.Server.ClientFor(user);
         await Eventually.TrueAsync(async () => (await client.GetAsync(path, Cancel)).IsSuccessStatusCode, path);
         Assert.Equal("ok", await client.GetStringAsync(path, Cancel));
-    }
-
-    /// <summary>The real clock, but the shutdown delay lasts until the test ends it. Its end would close every stream anyway.</summary>
-    private sealed class HeldDelay : TimeProvider
-    {
-        /// <summary>No other timer has it.</summary>
-        public static readonly TimeSpan Length = TimeSpan.FromMilliseconds(6007);
-
-        private readonly FakeTimeProvider _held = new();
-
-        public void End() => _held.Advance(Length);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            (dueTime == Length ? _held : System).CreateTimer(callback, state, dueTime, period);
     }
 }
