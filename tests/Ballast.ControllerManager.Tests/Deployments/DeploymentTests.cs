@@ -106,7 +106,8 @@ public sealed class DeploymentTests : IAsyncDisposable
             "three broken and eight old"
         );
         var release = _cluster.Server.HoldWatches("replicasets");
-        // The test makes the refused write. The controller's retry may be a minute away, and conflicts if the set's status has changed.
+        // The new set grows to 5 while the controller's cache still shows 3. The test scales it, because the controller may never do so:
+        // once the set's status changes, each write from that cache has a conflict.
         var broken = Assert.Single(await _cluster.ListAsync<V1ReplicaSet>(), s => s.Spec.Replicas == 3);
         await _cluster
             .Client.Resources<V1ReplicaSet>()
@@ -119,6 +120,7 @@ public sealed class DeploymentTests : IAsyncDisposable
         await _cluster.UntilAsync(async () => (await SizesAsync()).Sum() == 33, "both to grow");
         Assert.Equal([13, 20], await SizesAsync());
 
+        // A later write of its status could conflict with scaling it, and the controller's retry may then be a minute away.
         static bool HasSettledAtEight(V1ReplicaSet set) =>
             set.Status is { Replicas: 8, AvailableReplicas: 8, TerminatingReplicas: null or 0 };
     }
