@@ -2,6 +2,6 @@ result: passed
 passed: 124
 failed: 0
 skipped: 0
-minutes: 19
+minutes: 23
 ran: 'tests --clusters --part 2/2'
-commit: "4f3cdbfc"
+commit: "f0275055"
