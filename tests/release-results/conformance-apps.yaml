@@ -2,6 +2,6 @@ result: passed
 passed: 71
 failed: 0
 skipped: 0
-minutes: 21
+minutes: 19
 ran: 'conformance --focus \[sig-(apps|scheduling)\].*\[Conformance\]'
-commit: "fcd995b3"
+commit: "f0275055"
