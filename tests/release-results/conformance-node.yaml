@@ -2,6 +2,6 @@ result: passed
 passed: 195
 failed: 0
 skipped: 0
-minutes: 23
+minutes: 20
 ran: 'conformance --focus \[sig-(node|storage)\].*\[Conformance\]'
-commit: "fcd995b3"
+commit: "f0275055"
