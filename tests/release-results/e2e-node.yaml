@@ -2,6 +2,6 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 25
+minutes: 26
 ran: 'tests --long Node_conformance'
-commit: "5738c99a"
+commit: "f0275055"
