@@ -2,6 +2,6 @@ result: passed
 passed: 3
 failed: 0
 skipped: 0
-minutes: 13
+minutes: 10
 ran: 'tests --long TwinNodeTests KubeadmJoinTests'
-commit: "6845f7d5"
+commit: "f0275055"
