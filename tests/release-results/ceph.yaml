@@ -2,6 +2,6 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 8
+minutes: 7
 ran: 'tests --long CephTests'
-commit: "8e2143aa"
+commit: "f0275055"
