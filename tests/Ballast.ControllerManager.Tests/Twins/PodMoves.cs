@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ballast.ApiMachinery.Objects;
 using Ballast.ControllerManager.DaemonSets;
 using Ballast.ControllerManager.Pods;
@@ -15,13 +16,28 @@ internal sealed class PodMoves(Twin twin, string ns, DateTime time)
 {
     private static int _addresses;
 
-    private readonly List<V1Pod> _pods =
-    [
-        .. twin.Objects[ns]
+    private readonly List<V1Pod> _pods = SortedPods(twin.Objects[ns]);
+
+    /// <summary>By what they look like, and then by what the pods on their node look like.</summary>
+    /// <remarks>
+    /// A DaemonSet's status counts the oldest pod of each node. So if one of two equal pods fails, <c>numberReady</c> depends on whether
+    /// that one shares its node with a terminating pod that is still ready.
+    /// </remarks>
+    public static List<V1Pod> SortedPods(IEnumerable<JsonObject> objects)
+    {
+        var pods = objects
             .Where(o => (string?)o["kind"] == "pods")
-            .OrderBy(Portrait.Looks, StringComparer.Ordinal)
-            .Select(o => KubernetesJson.Deserialize<V1Pod>(o.ToJsonString())),
-    ];
+            .Select(o => (Looks: Portrait.Looks(o), Pod: KubernetesJson.Deserialize<V1Pod>(o.ToJsonString())))
+            .OrderBy(p => p.Looks, StringComparer.Ordinal)
+            .ToList();
+        var looksByNode = pods.ToLookup(p => Placement.NodeOf(p.Pod), p => p.Looks);
+        return
+        [
+            .. pods.OrderBy(p => p.Looks, StringComparer.Ordinal)
+                .ThenBy(p => string.Join('\n', looksByNode[Placement.NodeOf(p.Pod)]), StringComparer.Ordinal)
+                .Select(p => p.Pod),
+        ];
+    }
 
     /// <summary>Terminating pods go, and new ones start. Those with the image <c>hang</c> never become ready.</summary>
     public async Task AdvanceAsync()
