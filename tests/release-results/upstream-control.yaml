@@ -2,6 +2,6 @@ result: passed
 passed: 64
 failed: 0
 skipped: 0
-minutes: 28
+minutes: 13
 ran: 'checkout --long SideBySideTests UpstreamScenarioTests TwinTests ApiTwinTests'
-commit: "06d53363"
+commit: "89049501"
