@@ -18,7 +18,7 @@ internal sealed class PodMoves(Twin twin, string ns, DateTime time)
 
     private readonly List<V1Pod> _pods = SortedPods(twin.Objects[ns]);
 
-    /// <summary>By what they look like, and then by what the pods on their node look like.</summary>
+    /// <summary>Sorts pods by what they look like, and equal ones by what all pods on their node look like.</summary>
     /// <remarks>
     /// A DaemonSet's status counts the oldest pod of each node. So if one of two equal pods fails, <c>numberReady</c> depends on whether
     /// that one shares its node with a terminating pod that is still ready.
@@ -28,15 +28,12 @@ internal sealed class PodMoves(Twin twin, string ns, DateTime time)
         var pods = objects
             .Where(o => (string?)o["kind"] == "pods")
             .Select(o => (Looks: Portrait.Looks(o), Pod: KubernetesJson.Deserialize<V1Pod>(o.ToJsonString())))
-            .OrderBy(p => p.Looks, StringComparer.Ordinal)
             .ToList();
         var looksByNode = pods.ToLookup(p => Placement.NodeOf(p.Pod), p => p.Looks);
-        return
-        [
-            .. pods.OrderBy(p => p.Looks, StringComparer.Ordinal)
-                .ThenBy(p => string.Join('\n', looksByNode[Placement.NodeOf(p.Pod)]), StringComparer.Ordinal)
-                .Select(p => p.Pod),
-        ];
+        var sorted = pods.OrderBy(p => p.Looks, StringComparer.Ordinal).ThenBy(p => LooksOfItsNode(p.Pod), StringComparer.Ordinal);
+        return [.. sorted.Select(p => p.Pod)];
+
+        string LooksOfItsNode(V1Pod pod) => string.Join('\n', looksByNode[Placement.NodeOf(pod)].Order(StringComparer.Ordinal));
     }
 
     /// <summary>Terminating pods go, and new ones start. Those with the image <c>hang</c> never become ready.</summary>
