@@ -103,12 +103,29 @@ public sealed class EtcdTestMember
     }
 
     /// <summary>SIGSTOP: the member hangs, its connections stay open.</summary>
-    public Task PauseAsync() => SignalAsync("STOP");
+    public async Task PauseAsync()
+    {
+        await SignalAsync("STOP");
+        // The signal wakes one thread, which then stops the others. While it waits for a processor, they still answer and commit.
+        await Eventually.TrueAsync(() => Directory.GetDirectories($"/proc/{_process!.Id}/task").All(HasStopped), $"the stop of {Name}");
+    }
 
     /// <summary>SIGCONT.</summary>
     public Task ResumeAsync() => SignalAsync("CONT");
 
     internal string LogTail() => File.Exists(LogFile) ? string.Join('\n', File.ReadLines(LogFile).TakeLast(5)) : "";
+
+    private static bool HasStopped(string threadFolder)
+    {
+        try
+        {
+            return File.ReadLines($"{threadFolder}/status").Contains("State:\tT (stopped)");
+        }
+        catch (IOException)
+        {
+            return true; // The thread has ended.
+        }
+    }
 
     private async Task SignalAsync(string signal)
     {
