@@ -2,9 +2,6 @@ result: passed
 passed: 44
 failed: 0
 skipped: 0
-minutes: 9
+minutes: 51
 ran: 'tests --long ScalingTests UpWithFileTests LifecycleTests ChangeDrillTests'
-commit: "6e96558a"
-package: 0.13.0-g9fb949d2
-build: native
-sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
+commit: "1c4f0fc0"
