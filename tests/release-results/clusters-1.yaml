@@ -2,6 +2,6 @@ result: passed
 passed: 125
 failed: 0
 skipped: 0
-minutes: 29
+minutes: 36
 ran: 'tests --clusters --part 1/2'
-commit: "55b83658"
+commit: "bcac6952"
