@@ -1,7 +1,7 @@
-result: failed
-passed: 9854
-failed: 1
+result: passed
+passed: 9857
+failed: 0
 skipped: 0
-minutes: 51
+minutes: 30
 ran: 'checkout --quick'
-commit: "5ea26ef1"
+commit: "59b6a32d"
