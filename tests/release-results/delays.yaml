@@ -1,7 +1,7 @@
 result: passed
-passed: 9848
+passed: 9857
 failed: 0
 skipped: 0
-minutes: 21
+minutes: 36
 ran: 'checkout --quick --delays'
-commit: "8810cb19"
+commit: "b2e08142"
