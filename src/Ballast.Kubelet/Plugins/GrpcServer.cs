@@ -55,8 +55,8 @@ internal sealed class GrpcServer(string socket, GrpcHandler handle, ILoggerFacto
         {
             AddServerHeader = false,
             RequestHeaderEncodingSelector = name => name == ":authority" ? AnyAuthority.Instance : null,
-            // Exporters keep their connection between scrapes.
-            Limits = { MaxRequestBodySize = 1 << 20, KeepAliveTimeout = Timeout.InfiniteTimeSpan },
+            // Exporters keep their connection between scrapes. An infinite timeout would make Kestrel close it within a second.
+            Limits = { MaxRequestBodySize = 1 << 20, KeepAliveTimeout = TimeSpan.FromDays(365) },
         };
         options.ListenUnixSocket(Path.Combine(folder.Path, Path.GetFileName(socket)), listen => listen.Protocols = HttpProtocols.Http2);
         var transport = new SocketTransportFactory(Options.Create(new SocketTransportOptions()), logs);
