@@ -55,7 +55,7 @@ internal sealed class GrpcServer(string socket, GrpcHandler handle, ILoggerFacto
         {
             AddServerHeader = false,
             RequestHeaderEncodingSelector = name => name == ":authority" ? AnyAuthority.Instance : null,
-            // Exporters keep their connection between scrapes. An infinite timeout would make Kestrel close it within a second.
+            // Exporters keep their connection between scrapes. With an infinite timeout, Kestrel closes it within seconds.
             Limits = { MaxRequestBodySize = 1 << 20, KeepAliveTimeout = TimeSpan.FromDays(365) },
         };
         options.ListenUnixSocket(Path.Combine(folder.Path, Path.GetFileName(socket)), listen => listen.Protocols = HttpProtocols.Http2);
