@@ -2,9 +2,9 @@ result: passed
 passed: 7
 failed: 0
 skipped: 0
-minutes: 2
+minutes: 3
 ran: 'tests --long DeviceTests UserNamespaceTests'
-commit: "2a63875d"
-package: 0.13.0-g9fb949d2
+commit: "b5bb8dca"
+package: 0.13.0-gb5bb8dca
 build: native
-sha256: e88b251cb223035cafa62c2da214309c0faccbe9ce24f6a72e4e7d16d52bd01c
+sha256: d265dbe91dfe024fc0d1980961b419a20206598fd7e6ce585a983569820d7bf5
