@@ -2,9 +2,9 @@ result: passed
 passed: 14
 failed: 0
 skipped: 0
-minutes: 9
+minutes: 10
 ran: 'tests --long ApplicationFailoverTests InClusterClientTests IngressTests MachineTests'
-commit: "5ea26ef1"
-package: 0.13.0-g5ea26ef1
+commit: "51780224"
+package: 0.13.0-gb5bb8dca
 build: native
-sha256: d4a4feb66fbcf62191392791124a4bfd5a663a054f6dc6ab2de2a17f5c435a6c
+sha256: d265dbe91dfe024fc0d1980961b419a20206598fd7e6ce585a983569820d7bf5
