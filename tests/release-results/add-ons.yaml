@@ -2,6 +2,9 @@ result: passed
 passed: 3
 failed: 0
 skipped: 0
-minutes: 8
+minutes: 6
 ran: 'tests --long CsiHostPathTests FlannelTests RealAddOnTests'
-commit: "59b6a32d"
+commit: "8e5a09a3"
+package: 0.13.0-gb5bb8dca
+build: native
+sha256: d265dbe91dfe024fc0d1980961b419a20206598fd7e6ce585a983569820d7bf5
