@@ -2,9 +2,9 @@ result: passed
 passed: 21
 failed: 0
 skipped: 0
-minutes: 3
+minutes: 4
 ran: 'tests --long S3CredentialKindTests ControlPlaneLibraryTests NodeLibraryTests'
-commit: "d1e1ecb7"
-package: 0.13.0-ga67c0044
+commit: "588c2080"
+package: 0.13.0-gb5bb8dca
 build: native
-sha256: 1d58fda46b4e3310a9af2d340442814563547790d7bf35917527fd17468fb8e2
+sha256: d265dbe91dfe024fc0d1980961b419a20206598fd7e6ce585a983569820d7bf5
