@@ -2,6 +2,9 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 26
+minutes: 31
 ran: 'tests --long Node_conformance'
-commit: "f0275055"
+commit: "945dbd7b"
+package: 0.13.0-gb5bb8dca
+build: native
+sha256: d265dbe91dfe024fc0d1980961b419a20206598fd7e6ce585a983569820d7bf5
