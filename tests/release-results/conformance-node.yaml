@@ -2,6 +2,9 @@ result: passed
 passed: 195
 failed: 0
 skipped: 0
-minutes: 20
+minutes: 18
 ran: 'conformance --focus \[sig-(node|storage)\].*\[Conformance\]'
-commit: "f0275055"
+commit: "d08e364e"
+package: 0.13.0-gb5bb8dca
+build: native
+sha256: d265dbe91dfe024fc0d1980961b419a20206598fd7e6ce585a983569820d7bf5
