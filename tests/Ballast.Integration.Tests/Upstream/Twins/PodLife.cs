@@ -105,12 +105,27 @@ internal sealed partial class PodLife(MachineCluster cluster, Twin twin, string 
             // Not the whole status: upstream shows a backoff only at its next sync, seconds after the container's end.
             var runs = Statuses(pod).Select(status => $"{status["restartCount"]} {status["started"]} {status["ready"]}");
             var now = $"{pod["status"]!["phase"]} {string.Join(' ', runs)} {new FileInfo(Journal).Length}";
-            if (now != last || IsStarting(pod) || IsInShortBackoff(pod))
+            if (now != last || IsStarting(pod) || IsStopping(pod) || IsInShortBackoff(pod))
                 (unchanged, last) = (Stopwatch.StartNew(), now);
             if (unchanged.Elapsed > Rest)
                 return pod;
             Assert.True(waited.Elapsed < TwinNodes.Timeout, $"{PodPath} does not come to rest: {pod["status"]}");
         }
+    }
+
+    /// <summary>Whether a container still runs after its SIGTERM, or after its preStop hook began.</summary>
+    /// <remarks>Nothing changes during its grace period. With a slow restart after it, that would pass for a rest.</remarks>
+    private bool IsStopping(JsonNode pod)
+    {
+        var journal = File.ReadAllLines(Journal);
+        foreach (var status in Statuses(pod).Where(status => status["state"]!["running"] is not null))
+        {
+            var container = (string)status["name"]!;
+            var last = journal.LastOrDefault(line => line.StartsWith($"{container} ", StringComparison.Ordinal));
+            if (last == $"{container} term" || last == $"{container} preStop")
+                return true;
+        }
+        return false;
     }
 
     /// <returns>The pod as the kubelet has left it, which its finalizer keeps.</returns>
