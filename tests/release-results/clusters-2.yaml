@@ -2,6 +2,9 @@ result: passed
 passed: 124
 failed: 0
 skipped: 0
-minutes: 23
+minutes: 15
 ran: 'tests --clusters --part 2/2'
-commit: "f0275055"
+commit: "a47b0935"
+package: 0.13.0-gb5bb8dca
+build: native
+sha256: d265dbe91dfe024fc0d1980961b419a20206598fd7e6ce585a983569820d7bf5
