@@ -2,6 +2,6 @@ result: passed
 passed: 1
 failed: 0
 skipped: 0
-minutes: 16
+minutes: 17
 ran: 'fuzz'
-commit: "84bbcbfb"
+commit: "5a5ba177"
